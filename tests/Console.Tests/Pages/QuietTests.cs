@@ -41,6 +41,16 @@ public sealed class QuietTests(ConsoleFixture fixture)
     [InlineData("/schedules")]
     public async Task IdleTab_AsksForNothing(string path)
     {
+        // A run of another test may end meanwhile, and the page asks for it; what asks by the clock does so each time. Each try has a page of its
+        // own: a second half minute without a word would make it give up its stream.
+        var asked = await AskedInHalfAMinute(path);
+        for (var tries = 2; tries <= 3 && asked.Count > 1; tries++) asked = await AskedInHalfAMinute(path);
+
+        asked.ShouldBe(["/healthz"]);
+    }
+
+    private async Task<List<string>> AskedInHalfAMinute(string path)
+    {
         await using var person = await fixture.SignIn("viewer");
         await person.Page.Clock.InstallAsync();
         await person.Page.RunAndWaitForResponseAsync(
@@ -51,15 +61,8 @@ public sealed class QuietTests(ConsoleFixture fixture)
         await person.Loaded();
         var asked = new ConcurrentQueue<string>();
         person.Page.Request += (_, request) => asked.Enqueue(new Uri(request.Url).AbsolutePath);
-
-        // A run of another test may end meanwhile, and the page asks for it; what asks by the clock does so each time.
-        for (var tries = 1; tries <= 3 && (tries == 1 || asked.Count > 1); tries++)
-        {
-            asked.Clear();
-            await person.Page.Clock.RunForAsync(30_000);
-            await person.Page.EvaluateAsync("() => fetch('/healthz')");
-        }
-
-        asked.ShouldBe(["/healthz"]);
+        await person.Page.Clock.RunForAsync(30_000);
+        await person.Page.EvaluateAsync("() => fetch('/healthz')");
+        return [.. asked];
     }
 }
