@@ -66,8 +66,11 @@ internal static class BubblewrapArguments
     {
         if (request.View == MachineView.Host)
         {
-            AddMachine(options, request, masks);
+            Add(options, "--ro-bind", "/", "/");
+            var closing = masks.AddTo(options);
+            AddOwnPlaces(options, request);
             AddBinds(options, files);
+            options.AddRange(closing);
             return;
         }
 
@@ -105,13 +108,11 @@ internal static class BubblewrapArguments
     }
 
     /// <summary>
-    /// The real root, read-only, with every mount below it. Sockets by which other programs take orders stand in /run and /tmp, and a read-only mount
-    /// does not keep anyone from connecting to them: both are the step's own.
+    /// What a step has of its own in the real root. Sockets by which other programs take orders stand in /run and /tmp, and a read-only mount does
+    /// not keep anyone from connecting to them.
     /// </summary>
-    private static void AddMachine(List<string> options, SandboxRequest request, MachineMasks masks)
+    private static void AddOwnPlaces(List<string> options, SandboxRequest request)
     {
-        Add(options, "--ro-bind", "/", "/");
-        masks.AddTo(options);
         // Only a user that no other process has may see the processes of all.
         if (!request.SeesProcesses)
             Add(options, "--proc", "/proc");

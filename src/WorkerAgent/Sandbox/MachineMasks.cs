@@ -20,35 +20,65 @@ internal sealed class MachineMasks(IReadOnlyList<string> privatePaths, bool isRo
         ".git-credentials",
     ];
 
-    /// <summary>Options that cover them.</summary>
-    internal void AddTo(List<string> options)
+    // Each step has its own.
+    private static readonly string[] Replaced = ["/run", "/tmp", "/var/tmp"];
+
+    /// <summary>Adds the options that cover them.</summary>
+    /// <returns>Options that make the covers read-only, for when all else has its place.</returns>
+    internal List<string> AddTo(List<string> options)
     {
+        var closing = new List<string>();
         foreach (var path in Hidden())
         {
             if (Directory.Exists(path))
-                options.AddRange("--tmpfs", path, "--remount-ro", path);
+            {
+                options.AddRange("--tmpfs", path);
+                closing.AddRange("--remount-ro", path);
+            }
             else if (File.Exists(path))
+            {
                 options.AddRange("--ro-bind", "/dev/null", path);
+            }
         }
+
+        return closing;
     }
 
     private IEnumerable<string> Hidden()
     {
         var home = Environment.GetEnvironmentVariable("HOME");
         var keys = isRoot || home is not ['/', ..] ? [] : KeyFolders.Select(name => Path.Combine(home, name));
-        var all = privatePaths.Concat(keys).Select(Path.TrimEndingDirectorySeparator).Distinct(StringComparer.Ordinal).ToList();
-        // What lies in a hidden folder is hidden with it; what the step's user cannot walk to needs no cover, and could not get one.
-        return all.Where(path => !all.Exists(other => other != path && path.StartsWith(other + "/", StringComparison.Ordinal)) && CanWalkTo(path));
+        // What the step's user cannot walk to needs no cover, and could not get one.
+        var all = privatePaths.Concat(keys).Select(Path.TrimEndingDirectorySeparator).Where(path => Path.Exists(path) && Above(path).All(CanPass))
+            .Select(Covered).Except(Replaced, StringComparer.Ordinal).ToList();
+        // What lies in a hidden folder is hidden with it.
+        return all.Where(path => !Above(path).Any(folder => all.Contains(folder) || Replaced.Contains(folder)));
     }
 
-    private bool CanWalkTo(string path)
-    {
-        for (var folder = Path.GetDirectoryName(path); isRoot && folder is not null and not "/"; folder = Path.GetDirectoryName(folder))
-        {
-            if (!Directory.Exists(folder) || !File.GetUnixFileMode(folder).HasFlag(UnixFileMode.OtherExecute))
-                return false;
-        }
+    /// <summary>Since 0.12 bubblewrap mounts nothing below a folder that its user may pass and not list: that folder is covered instead.</summary>
+    private string Covered(string path) => Above(path).LastOrDefault(folder => !CanList(folder)) ?? path;
 
-        return true;
+    /// <summary>The folders on the way to a path, the nearest first.</summary>
+    private static IEnumerable<string> Above(string path)
+    {
+        for (var folder = Path.GetDirectoryName(path); folder is not null and not "/"; folder = Path.GetDirectoryName(folder))
+            yield return folder;
+    }
+
+    private bool CanPass(string folder) => !isRoot || File.GetUnixFileMode(folder).HasFlag(UnixFileMode.OtherExecute);
+
+    private bool CanList(string folder)
+    {
+        if (isRoot)
+            return File.GetUnixFileMode(folder).HasFlag(UnixFileMode.OtherRead);
+        try
+        {
+            Directory.EnumerateFileSystemEntries(folder).GetEnumerator().Dispose();
+            return true;
+        }
+        catch (UnauthorizedAccessException)
+        {
+            return false;
+        }
     }
 }

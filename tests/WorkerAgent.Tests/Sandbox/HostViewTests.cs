@@ -37,6 +37,29 @@ public sealed class HostViewTests(SandboxFixture sandbox) : IClassFixture<Sandbo
         (await Run("find /run /tmp /var/tmp -type s 2>/dev/null")).Output.ShouldBeEmpty();
     }
 
+    /// <summary>As the data directory of <c>cavra up</c> is. Not below /tmp, which no step sees.</summary>
+    [RootFact("only root makes a folder beside the machine's own")]
+    public async Task HostView_PrivateFilesBelowAFolderThatCannotBeListed_StartsAndHidesThem()
+    {
+        var data = Directory.CreateDirectory($"/var/lib/cavra-test-{Guid.NewGuid():N}", (UnixFileMode)0b111_001_001).FullName;
+        try
+        {
+            var (key, shared) = (Path.Combine(data, "key"), Directory.CreateDirectory(Path.Combine(data, "shared")).FullName);
+            await File.WriteAllTextAsync(key, "secret");
+            var launcher = new SandboxLauncher(sandbox.Launcher.Program, sandbox.NewWorkFolder(), null, sandbox.Launcher.User, [key]);
+
+            var ran = await SandboxFixture.Run(
+                launcher, Request($"cat {key}; touch {data}/new || echo closed; echo kept >{shared}/note") with { Writable = [shared] });
+
+            (ran.ExitCode, ran.Output).ShouldBe((0, "closed\n"), ran.Error);
+            (await File.ReadAllTextAsync(Path.Combine(shared, "note"))).ShouldBe("kept\n");
+        }
+        finally
+        {
+            Directory.Delete(data, recursive: true);
+        }
+    }
+
     [Fact]
     public async Task HostView_GivesTheStepItsOwnFolder() =>
         (await Run("pwd; echo kept > here && cat $HOME/here")).Output.ShouldBe("/run/cavra/work\nkept\n");

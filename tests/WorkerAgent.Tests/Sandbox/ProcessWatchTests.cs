@@ -37,6 +37,20 @@ public sealed class ProcessWatchTests
         (await waiting).ShouldBeTrue();
     }
 
+    /// <summary>Taken for "it is still there", a sandbox that bubblewrap gave up was waited for 20 s, and its reason was lost.</summary>
+    [Fact]
+    public void WatchThatWasLetGo_IsGone()
+    {
+        using var ended = Process.Start(new ProcessStartInfo("cat") { RedirectStandardInput = true, UseShellExecute = false })!;
+        var watch = ProcessWatch.TryOpen(ended.Id).ShouldNotBeNull();
+        ended.StandardInput.Close();
+        watch.WaitGone(SandboxFixture.Generous).ShouldBeTrue();
+
+        watch.Dispose();
+
+        watch.WaitGone(TimeSpan.Zero).ShouldBeTrue();
+    }
+
     // Not before it sleeps in the kernel: only there a signal can end the call.
     private static string? WaitingThread() => Directory.EnumerateDirectories("/proc/self/task").FirstOrDefault(
         task => File.ReadAllText(task + "/comm").Trim() == "test-waits"

@@ -77,9 +77,11 @@ public sealed class SandboxFixture : IAsyncLifetime
 
     internal Task<Ran> Run(string profile, params string[] argv) => Run(Request(profile, argv));
 
-    internal async Task<Ran> Run(SandboxRequest request)
+    internal Task<Ran> Run(SandboxRequest request) => Run(Launcher, request);
+
+    internal static async Task<Ran> Run(SandboxLauncher launcher, SandboxRequest request)
     {
-        var process = await Launcher.Start(request, CancellationToken.None);
+        var process = await launcher.Start(request, CancellationToken.None);
         if (process.HostPid is not null)
             process.Release();
         using var output = new StreamReader(process.Output);

@@ -44,8 +44,11 @@ internal sealed class ProcessWatch : IDisposable
     /// <summary>The effective user, as this process sees it; null when the process has ended.</summary>
     internal int? EffectiveUser() => Number("Uid:", place: 1);
 
-    /// <summary>Waits until the process has ended. Blocks its thread; the caller has already made sure that the end is near.</summary>
-    internal bool WaitGone(TimeSpan limit) => Held(fd => Poll(fd, limit));
+    /// <summary>
+    /// Waits until the process has ended. Blocks its thread; the caller has already made sure that the end is near. A watch that was let go
+    /// counts as ended: its owner has seen to that.
+    /// </summary>
+    internal bool WaitGone(TimeSpan limit) => Held(fd => Poll(fd, limit)) || _handle.IsClosed;
 
     /// <summary>Takes the process's exit status if it is a child of ours, so that it does not stay as a zombie.</summary>
     /// <returns>The wait status, or null when it is not our child or has not ended.</returns>
