@@ -1,5 +1,5 @@
-using System.Collections.Frozen;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
 
 namespace Cavra.Actors.Wire;
@@ -16,31 +16,57 @@ public static class WireNames
 public static class WireNames<T>
     where T : struct, Enum
 {
-    private static readonly FrozenDictionary<T, string> ByValue =
-        Enum.GetValues<T>().ToFrozenDictionary(v => v, v => Policy.ConvertName(v.ToString()));
-
-    private static readonly FrozenDictionary<string, T> ByName = ByValue.ToFrozenDictionary(p => p.Value, p => p.Key, StringComparer.Ordinal);
+    private static readonly EnumNames Names = EnumNames.Of(typeof(T));
 
     /// <summary>All names, for messages.</summary>
-    public static string All { get; } = string.Join(", ", Enum.GetValues<T>().Select(v => ByValue[v]));
-
-    private static JsonNamingPolicy Policy =>
-        typeof(T).GetCustomAttribute<JsonConverterAttribute>()?.ConverterType == typeof(KebabCaseEnumConverter<T>)
-            ? JsonNamingPolicy.KebabCaseLower
-            : JsonNamingPolicy.SnakeCaseLower;
+    public static string All => Names.All;
 
     /// <summary>The name of a value.</summary>
-    public static string Name(T value) => ByValue[value];
+    public static string Name(T value) => Names.ByValue[Unsafe.As<T, int>(ref value)];
 
     /// <summary>The name of a value; null without one.</summary>
-    public static string? Name(T? value) => value is { } known ? ByValue[known] : null;
+    public static string? Name(T? value) => value is { } known ? Name(known) : null;
 
     /// <summary>Reads a name exactly.</summary>
-    public static bool TryParse(string name, out T value) => ByName.TryGetValue(name, out value);
+    public static bool TryParse(string name, out T value)
+    {
+        var isKnown = Names.ByName.TryGetValue(name, out var number);
+        value = Unsafe.As<int, T>(ref number);
+        return isKnown;
+    }
 
     /// <summary>The value of a name that was written by <see cref="Name(T)"/>.</summary>
-    public static T Parse(string name) => ByName[name];
+    public static T Parse(string name)
+    {
+        var number = Names.ByName[name];
+        return Unsafe.As<int, T>(ref number);
+    }
 
     /// <summary>The same; null without a name.</summary>
-    public static T? ParseOrNull(string? name) => name is null ? null : ByName[name];
+    public static T? ParseOrNull(string? name) => name is null ? null : Parse(name);
+}
+
+/// <summary>
+/// The same for every enum, and so compiled once: a dictionary with keys or values of an enum's own type is code of its own, and a program that
+/// starts would compile some thirty of them.
+/// </summary>
+internal sealed record EnumNames(Dictionary<int, string> ByValue, Dictionary<string, int> ByName, string All)
+{
+    internal static EnumNames Of(Type type)
+    {
+        if (Enum.GetUnderlyingType(type) != typeof(int)) throw new NotSupportedException($"{type} is no enum of 32 bits.");
+        var converter = type.GetCustomAttribute<JsonConverterAttribute>()?.ConverterType;
+        var isKebab = converter is { IsGenericType: true } && converter.GetGenericTypeDefinition() == typeof(KebabCaseEnumConverter<>);
+        var policy = isKebab ? JsonNamingPolicy.KebabCaseLower : JsonNamingPolicy.SnakeCaseLower;
+        var values = (int[])Enum.GetValuesAsUnderlyingType(type);
+        var (byValue, byName) = (new Dictionary<int, string>(values.Length), new Dictionary<string, int>(values.Length, StringComparer.Ordinal));
+        foreach (var value in values)
+        {
+            var name = policy.ConvertName(Enum.GetName(type, value)!);
+            byValue.Add(value, name);
+            byName.Add(name, value);
+        }
+
+        return new(byValue, byName, string.Join(", ", byValue.Values));
+    }
 }

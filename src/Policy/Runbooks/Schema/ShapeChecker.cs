@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
 using Cavra.Actors.Inputs;
 using Cavra.Actors.Rollouts;
@@ -8,6 +9,9 @@ namespace Cavra.Actors.Runbooks.Schema;
 /// <summary>Compares raw nodes with shapes and reports every difference.</summary>
 internal sealed class ShapeChecker(ProblemList problems)
 {
+    // The runtime keeps fifteen of them, and fields have more.
+    private static readonly ConcurrentDictionary<string, Regex> Patterns = new(StringComparer.Ordinal);
+
     /// <summary>The newest field that was found, by the format level that it needs.</summary>
     public NewestField Newest { get; private set; }
 
@@ -165,6 +169,10 @@ internal sealed class ShapeChecker(ProblemList problems)
             _ => $"Must be {Wanted(shape)}, not {scalar.Kind}.",
         };
 
+    // They are the schema's own, and each goes through the text once.
+    private static Regex Compile(string pattern) =>
+        new(pattern.Replace("$", "\\z", StringComparison.Ordinal), RegexOptions.CultureInvariant, TimeSpan.FromSeconds(10));
+
     internal static string? TextProblem(string text, TextShape shape)
     {
         if (text.Length == 0 && !shape.AllowEmpty || !shape.AllowEmpty && string.IsNullOrWhiteSpace(text))
@@ -176,7 +184,7 @@ internal sealed class ShapeChecker(ProblemList problems)
         if (
             shape.Pattern is not null
             && !(shape.TakesInputs && InputTemplate.HasTemplate(text))
-            && !Regex.IsMatch(text, shape.Pattern.Replace("$", "\\z", StringComparison.Ordinal), RegexOptions.NonBacktracking)
+            && !Patterns.GetOrAdd(shape.Pattern, static p => Compile(p)).IsMatch(text)
         )
             return $"{Shown(text)} is not valid: must be {shape.PatternMeaning}.";
         return null;
