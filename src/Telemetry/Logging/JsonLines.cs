@@ -1,142 +1,136 @@
 using System.Buffers;
+using System.Collections;
 using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Encodings.Web;
 using Cavra.Actors.Wire;
-using Serilog.Events;
-using Serilog.Formatting.Display;
+using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Telemetry;
 
 /// <summary>
 /// One log record as one line of JSON, whatever its values hold. Every process writes the same members; the trace is that of the record's own session
-/// or, where it has none, that of the span in which it was written.
+/// or, where it has none, that of the span in which it was written. Reused by its thread.
 /// </summary>
-/// <param name="workerId">The worker whose log it is; null for a host's.</param>
-public sealed class JsonLines(string? workerId = null)
+[SuppressMessage("Design", "CA1001", Justification = "Its writer holds nothing but the buffer, and lives as long as its thread.")]
+internal sealed class JsonLines
 {
-    // A record goes to its sinks one after the other on one thread: made once, written twice.
-    [ThreadStatic]
-    private static Workplace? t_workplace;
-
-    private static readonly ConcurrentDictionary<string, string> Names = new(StringComparer.Ordinal) { ["SourceContext"] = "category" };
     private const int LongestText = 8 * 1024;
-    private static readonly MessageTemplateTextFormatter Plain = new("{Message:l}", CultureInfo.InvariantCulture);
-    private static readonly JsonWriterOptions Escaped = new() { Encoder = JavaScriptEncoder.Default };
+    private const int MostNames = 4096;
+    private static readonly ConcurrentDictionary<string, string> Members = new(StringComparer.Ordinal);
 
-    /// <summary>The record as UTF-8 with a line feed; good until this thread's next record.</summary>
-    public ReadOnlySpan<byte> Of(LogEvent logEvent)
+    [ThreadStatic]
+    private static JsonLines? t_free;
+
+    private readonly ArrayBufferWriter<byte> _buffer = new(2 * 1024);
+    private readonly List<string> _written = [];
+    private readonly Utf8JsonWriter _json;
+
+    private JsonLines() => _json = new(_buffer, new() { Encoder = JavaScriptEncoder.Default, SkipValidation = true });
+
+    /// <summary>Begins a line. A value that logs while it is written gets another.</summary>
+    internal static JsonLines Begin(LogLevel level, string message)
     {
-        var place = t_workplace ??= new();
-        if (!ReferenceEquals(place.Last, logEvent))
-        {
-            place.Last = null;
-            place.Buffer.ResetWrittenCount();
-            Write(place, logEvent);
-            place.Last = logEvent;
-        }
-
-        return place.Buffer.WrittenSpan;
-    }
-
-    private void Write(Workplace place, LogEvent logEvent)
-    {
-        var json = place.Json;
-        json.Reset(place.Buffer);
-        json.WriteStartObject();
+        var line = t_free ?? new();
+        t_free = null;
+        line._buffer.ResetWrittenCount();
+        line._written.Clear();
+        line._json.Reset();
+        line._json.WriteStartObject();
         Span<char> timestamp = stackalloc char[WireTime.Length];
-        WireTime.Write(logEvent.Timestamp, timestamp);
-        json.WriteString("timestamp", timestamp);
-        json.WriteString("level", Level(logEvent.Level));
-        place.Text.GetStringBuilder().Clear();
-        Plain.Format(logEvent, place.Text);
-        json.WriteString("message", Bounded(place.Text.ToString()));
-        if (workerId is not null && !logEvent.Properties.ContainsKey("WorkerId") && !logEvent.Properties.ContainsKey("worker_id"))
-            json.WriteString("worker_id", workerId);
-        var traced = false;
-        place.Written.Clear();
-        foreach (var (name, value) in logEvent.Properties)
-        {
-            traced |= name is "trace_id" or "TraceId";
-            // Of a value that the record and what it is part of both give, the record's own comes first.
-            var member = Names.GetOrAdd(name, Member);
-            if (place.Written.Add(member)) Write(json, member, value);
-        }
-
-        if (!traced && logEvent.TraceId is { } trace)
-            json.WriteString("trace_id", trace.ToHexString());
-        if (logEvent.Exception is { } exception)
-            json.WriteString("exception", Bounded(exception.ToString()));
-        json.WriteEndObject();
-        json.Flush();
-        place.Buffer.Write("\n"u8);
+        WireTime.Write(DateTimeOffset.UtcNow, timestamp);
+        line._json.WriteString("timestamp"u8, timestamp);
+        line._json.WriteString("level"u8, Level(level));
+        line._json.WriteString("message"u8, Bounded(message));
+        return line;
     }
 
-    // Libraries name values as they like ("Sending {Message}"); many readers of JSON refuse an object with a name twice.
-    private static string Member(string name) => JsonNamingPolicy.SnakeCaseLower.ConvertName(name) switch
+    /// <summary>Adds the named values of a record or of a scope.</summary>
+    internal void AddAll<TState>(TState state)
     {
-        var taken and ("timestamp" or "level" or "message" or "exception") => "given_" + taken,
-        var member => member,
-    };
+        if (state is IReadOnlyList<KeyValuePair<string, object?>> list)
+            for (var at = 0; at < list.Count; at++) Add(list[at]);
+        else if (state is IEnumerable<KeyValuePair<string, object?>> values)
+            foreach (var value in values) Add(value);
+    }
 
-    private static void Write(Utf8JsonWriter json, string name, LogEventPropertyValue value)
+    /// <summary>Adds a member, unless the line has it.</summary>
+    internal void Add(string member, object? value)
     {
-        json.WritePropertyName(name);
-        // The framework's id of an event is a structure; its number is what people look for.
-        if (value is StructureValue structure && structure.Properties.FirstOrDefault(member => member.Name == "Id")?.Value is { } id)
-            value = id;
-        switch (value is ScalarValue scalar ? scalar.Value : value.ToString())
+        if (_written.Contains(member)) return;
+        _written.Add(member);
+        switch (value)
         {
+            case string text when !IsNumbered(member):
+                _json.WriteString(member, Bounded(text));
+                break;
             case null:
-                json.WriteNullValue();
+                _json.WriteNull(member);
                 break;
             case bool flag:
-                json.WriteBooleanValue(flag);
+                _json.WriteBoolean(member, flag);
                 break;
             case int or long or short:
-                json.WriteNumberValue(Convert.ToInt64(((ScalarValue)value).Value, CultureInfo.InvariantCulture));
+                _json.WriteNumber(member, Convert.ToInt64(value, CultureInfo.InvariantCulture));
                 break;
             case double real when double.IsFinite(real):
-                json.WriteNumberValue(real);
+                _json.WriteNumber(member, real);
                 break;
             case Enum choice:
-                json.WriteStringValue(JsonNamingPolicy.SnakeCaseLower.ConvertName(choice.ToString()));
+                _json.WriteString(member, Member(choice.ToString()));
                 break;
-            // Typed ids are numbers on every line.
-            case var typed
-                when name is "session_id" or "step_number"
-                    && long.TryParse(typed.ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out var number):
-                json.WriteNumberValue(number);
+            case not null when IsNumbered(member) && long.TryParse(value.ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out var number):
+                _json.WriteNumber(member, number);
                 break;
-            case var other:
-                json.WriteStringValue(Bounded(Convert.ToString(other, CultureInfo.InvariantCulture) ?? ""));
+            case IEnumerable items and not string:
+                _json.WriteString(member, Bounded(string.Join(", ", items.Cast<object>().Take(LongestText))));
+                break;
+            default:
+                _json.WriteString(member, Bounded(Convert.ToString(value, CultureInfo.InvariantCulture) ?? ""));
                 break;
         }
     }
 
-    private static string Level(LogEventLevel level) => level switch
+    /// <summary>The record as UTF-8 with a line feed; good until this thread begins the next.</summary>
+    internal ReadOnlySpan<byte> End(Exception? exception = null)
     {
-        LogEventLevel.Verbose => "TRACE",
-        LogEventLevel.Debug => "DEBUG",
-        LogEventLevel.Information => "INFO",
-        LogEventLevel.Warning => "WARN",
-        _ => "ERROR",
+        if (!_written.Contains("trace_id") && Activity.Current is { } span) _json.WriteString("trace_id"u8, span.TraceId.ToHexString());
+        if (exception is not null) _json.WriteString("exception"u8, Bounded(exception.ToString()));
+        _json.WriteEndObject();
+        _json.Flush();
+        _buffer.Write("\n"u8);
+        t_free = this;
+        return _buffer.WrittenSpan;
+    }
+
+    private void Add(KeyValuePair<string, object?> value)
+    {
+        if (value.Key == "{OriginalFormat}") return;
+        // Libraries name values as they like ("Sending {Message}"); many readers of JSON refuse an object with a name twice.
+        var member = Member(value.Key);
+        Add(member is "timestamp" or "level" or "message" or "exception" ? "given_" + member : member, value.Value);
+    }
+
+    // Typed ids are numbers on every line.
+    private static bool IsNumbered(string member) => member is "session_id" or "step_number";
+
+    private static string Member(string name)
+    {
+        if (Members.TryGetValue(name, out var member)) return member;
+        member = JsonNamingPolicy.SnakeCaseLower.ConvertName(name.TrimStart('@', '$'));
+        if (Members.Count < MostNames) Members[name] = member;
+        return member;
+    }
+
+    private static ReadOnlySpan<byte> Level(LogLevel level) => level switch
+    {
+        LogLevel.Trace => "TRACE"u8,
+        LogLevel.Debug => "DEBUG"u8,
+        LogLevel.Information => "INFO"u8,
+        LogLevel.Warning => "WARN"u8,
+        _ => "ERROR"u8,
     };
 
     private static string Bounded(string text) => text.Length <= LongestText ? text : text[..LongestText] + "...";
-
-    /// <summary>What a thread makes its lines with.</summary>
-    private sealed class Workplace
-    {
-        internal Workplace() => Json = new(Buffer, Escaped);
-
-        internal ArrayBufferWriter<byte> Buffer { get; } = new(2 * 1024);
-
-        internal Utf8JsonWriter Json { get; }
-
-        internal StringWriter Text { get; } = new(CultureInfo.InvariantCulture);
-
-        internal HashSet<string> Written { get; } = new(StringComparer.Ordinal);
-
-        internal LogEvent? Last { get; set; }
-    }
 }

@@ -1,15 +1,13 @@
 using System.Buffers;
-using Serilog.Core;
-using Serilog.Events;
-using Serilog.Parsing;
+using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Telemetry;
 
 /// <summary>
-/// Writes log records as lines, many at a time and on a thread of its own: no caller waits for a disk or for the reader of standard output. A line is
+/// Writes the lines of a log, many at a time and on a thread of its own: no caller waits for a disk or for the reader of standard output. A line is
 /// written at most 10 ms after it was made. When the target does not keep up, lines are dropped, and a line says how many.
 /// </summary>
-public sealed class LineSink : ILogEventSink, IDisposable
+public sealed class LineSink : IDisposable
 {
     /// <summary>Bytes that may wait to be written.</summary>
     public const int MostWaiting = 16 * 1024 * 1024;
@@ -18,11 +16,7 @@ public sealed class LineSink : ILogEventSink, IDisposable
     private const int LargestKept = 1024 * 1024;
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan LastWait = TimeSpan.FromSeconds(2);
-    private static readonly MessageTemplate Dropped = new MessageTemplateParser().Parse(
-        "{Count} log lines were dropped: the target did not take them in time"
-    );
     private readonly object _gate = new();
-    private readonly JsonLines _lines;
     private readonly Action<ReadOnlySpan<byte>> _write;
     private readonly IDisposable _target;
     private readonly Thread _writer;
@@ -32,12 +26,11 @@ public sealed class LineSink : ILogEventSink, IDisposable
     private bool _isIdle;
     private bool _isClosing;
 
-    /// <param name="lines">Makes the lines.</param>
     /// <param name="write">Writes whole lines; called by one thread. What it cannot write, an <see cref="IOException"/>, counts as dropped.</param>
     /// <param name="target">Closed behind the last line.</param>
-    public LineSink(JsonLines lines, Action<ReadOnlySpan<byte>> write, IDisposable target)
+    public LineSink(Action<ReadOnlySpan<byte>> write, IDisposable target)
     {
-        (_lines, _write, _target) = (lines, write, target);
+        (_write, _target) = (write, target);
         _writer = new Thread(Write) { IsBackground = true, Name = "cavra-log" };
         _writer.Start();
         // What a dying process said last matters most.
@@ -46,23 +39,22 @@ public sealed class LineSink : ILogEventSink, IDisposable
     }
 
     /// <summary>Into a file of that name, see <see cref="LogFile"/>.</summary>
-    public static LineSink ToFile(JsonLines lines, string path)
+    public static LineSink ToFile(string path)
     {
         var file = new LogFile(path);
-        return new(lines, file.Append, file);
+        return new(file.Append, file);
     }
 
     /// <summary>For containers and service managers, which collect it.</summary>
-    public static LineSink ToStandardOutput(JsonLines lines)
+    public static LineSink ToStandardOutput()
     {
         var output = Console.OpenStandardOutput();
-        return new(lines, output.Write, output);
+        return new(output.Write, output);
     }
 
-    /// <inheritdoc/>
-    public void Emit(LogEvent logEvent)
+    /// <summary>Takes a line with its line feed.</summary>
+    public void Add(ReadOnlySpan<byte> line)
     {
-        var line = _lines.Of(logEvent);
         lock (_gate)
         {
             if (_isClosing || _waiting.WrittenCount + line.Length > MostWaiting)
@@ -137,12 +129,10 @@ public sealed class LineSink : ILogEventSink, IDisposable
             (dropped, _dropped) = (_dropped, 0);
         }
 
-        if (dropped > 0)
-            _taken.Write(
-                _lines.Of(
-                    new LogEvent(DateTimeOffset.Now, LogEventLevel.Warning, null, Dropped, [new LogEventProperty("Count", new ScalarValue(dropped))])
-                )
-            );
+        if (dropped == 0) return true;
+        var line = JsonLines.Begin(LogLevel.Warning, $"{dropped} log lines were dropped: the target did not take them in time");
+        line.Add("count", dropped);
+        _taken.Write(line.End());
         return true;
     }
 }

@@ -1,7 +1,5 @@
 using Cavra.Actors.Telemetry;
 using Microsoft.Extensions.Logging;
-using Serilog;
-using Serilog.Events;
 
 namespace Cavra.Actors.WorkerAgent.Logging;
 
@@ -10,22 +8,9 @@ internal static class WorkerLogs
 {
     internal static ILoggerFactory Open(string workerId, string? file, string? level)
     {
-        var lines = new JsonLines(workerId);
-        var logs = new LoggerConfiguration().MinimumLevel.Is(Level(level)).MinimumLevel.Override("Microsoft", LogEventLevel.Warning);
-        if (file is not null)
-            logs.WriteTo.Sink(LineSink.ToFile(lines, file));
+        List<LineSink> sinks = file is null ? [] : [LineSink.ToFile(file)];
         if (file is null || Console.IsOutputRedirected)
-            logs.WriteTo.Sink(LineSink.ToStandardOutput(lines));
-        var logger = logs.CreateLogger();
-        return LoggerFactory.Create(builder => builder.SetMinimumLevel(LogLevel.Trace).AddSerilog(logger, dispose: true));
+            sinks.Add(LineSink.ToStandardOutput());
+        return new LineLoggers(level, sinks, workerId);
     }
-
-    private static LogEventLevel Level(string? text) => text?.Trim().ToUpperInvariant() switch
-    {
-        "TRACE" => LogEventLevel.Verbose,
-        "DEBUG" => LogEventLevel.Debug,
-        "WARN" => LogEventLevel.Warning,
-        "ERROR" => LogEventLevel.Error,
-        _ => LogEventLevel.Information,
-    };
 }

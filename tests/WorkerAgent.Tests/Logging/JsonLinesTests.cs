@@ -58,6 +58,41 @@ public sealed partial class JsonLinesTests : IDisposable
         record["worker_id"]!.ToString().ShouldBe("outer");
     }
 
+    [Fact]
+    public void Levels_OfLibrariesBeginAtWarnings_UnlessMoreIsAskedFor()
+    {
+        using var usual = WorkerLogs.Open("worker-1", Path.Combine(_folder, "usual.log"), null);
+        using var debug = WorkerLogs.Open("worker-1", Path.Combine(_folder, "debug.log"), "debug");
+
+        usual.CreateLogger("Cavra.Actors.Sample").IsEnabled(LogLevel.Information).ShouldBeTrue();
+        usual.CreateLogger("Cavra.Actors.Sample").IsEnabled(LogLevel.Debug).ShouldBeFalse();
+        usual.CreateLogger("Orleans.Runtime.Silo").IsEnabled(LogLevel.Information).ShouldBeFalse();
+        debug.CreateLogger("Orleans.Runtime.Silo").IsEnabled(LogLevel.Debug).ShouldBeTrue();
+    }
+
+    [Fact]
+    public void ValueThatCannotBePutIntoWords_FailsNothing_AndSpoilsNoLine()
+    {
+        var file = Path.Combine(_folder, "worker.log");
+        using (var logs = WorkerLogs.Open("worker-1", file, null))
+        {
+            var log = logs.CreateLogger("Sample");
+            using (log.BeginScope(new Dictionary<string, object> { ["broken"] = new Speechless() }))
+                LogEnd(log, StepReason.ExitCode);
+            LogEnd(log, StepReason.Timeout);
+        }
+
+        File.ReadAllLines(file).Select(line => JsonNode.Parse(line)!["message"]!.ToString())
+            .ShouldBe(["a record could not be written: NotSupportedException", "ended: Timeout"]);
+    }
+
+    private sealed class Speechless
+    {
+#pragma warning disable CA1065 // That is the test.
+        public override string ToString() => throw new NotSupportedException();
+#pragma warning restore CA1065
+    }
+
     [LoggerMessage(1, LogLevel.Warning, "session {SessionId} said {Text}")]
     private static partial void LogSample(ILogger logger, long sessionId, string text, Exception error);
 

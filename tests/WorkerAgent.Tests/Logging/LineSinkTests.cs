@@ -1,23 +1,19 @@
 using System.Collections.Concurrent;
 using Cavra.Actors.Telemetry;
-using Serilog.Events;
-using Serilog.Parsing;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Logging;
 
 public class LineSinkTests
 {
-    private static readonly MessageTemplate Template = new MessageTemplateParser().Parse("{Thread} {Number} {Text}");
-
     [Fact]
     public void LinesOfManyThreads_AreWhole_AndInTheOrderOfEach()
     {
         const int Threads = 4, Each = 2_000;
         var target = new Target();
-        using (var sink = new LineSink(new JsonLines(), target.Write, target))
+        using (var sink = new LineSink(target.Write, target))
             Parallel.For(0, Threads, new ParallelOptions { MaxDegreeOfParallelism = Threads }, thread =>
             {
-                for (var n = 0; n < Each; n++) sink.Emit(Record(thread, n, "x"));
+                for (var n = 0; n < Each; n++) sink.Add(Record(thread, n, "x"));
             });
 
         var lines = target.Lines();
@@ -36,14 +32,14 @@ public class LineSinkTests
         var emitted = (LineSink.MostWaiting / text.Length) + 100;
         using var taken = new ManualResetEventSlim();
         var target = new Target { Open = taken };
-        using (var sink = new LineSink(new JsonLines(), target.Write, target))
+        using (var sink = new LineSink(target.Write, target))
         {
-            sink.Emit(Record(0, 0, text));
+            sink.Add(Record(0, 0, text));
             await target.Reached.Task.WaitAsync(TimeSpan.FromSeconds(30));
-            for (var n = 1; n < emitted; n++) sink.Emit(Record(0, n, text));
+            for (var n = 1; n < emitted; n++) sink.Add(Record(0, n, text));
             taken.Set();
             await target.Written.Task.WaitAsync(TimeSpan.FromSeconds(30));
-            sink.Emit(Record(0, emitted++, "after"));
+            sink.Add(Record(0, emitted++, "after"));
         }
 
         var lines = target.Lines();
@@ -58,11 +54,11 @@ public class LineSinkTests
     {
         using var taken = new ManualResetEventSlim();
         var target = new Target { Open = taken };
-        using (var sink = new LineSink(new JsonLines(), target.Write, target))
+        using (var sink = new LineSink(target.Write, target))
         {
-            sink.Emit(Record(0, 0, "first"));
+            sink.Add(Record(0, 0, "first"));
             await target.Reached.Task.WaitAsync(TimeSpan.FromSeconds(30));
-            sink.Emit(Record(0, 1, "last"));
+            sink.Add(Record(0, 1, "last"));
         }
 
         target.IsClosed.ShouldBeFalse();
@@ -81,12 +77,12 @@ public class LineSinkTests
         File.CreateSymbolicLink(path, "/dev/full");
         using var file = new LogFile(path);
         var refused = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using (var sink = new LineSink(new JsonLines(), Append, file))
+        using (var sink = new LineSink(Append, file))
         {
-            sink.Emit(Record(0, 0, "lost"));
+            sink.Add(Record(0, 0, "lost"));
             await refused.Task.WaitAsync(TimeSpan.FromSeconds(30));
             File.Delete(path);
-            sink.Emit(Record(0, 1, "kept"));
+            sink.Add(Record(0, 1, "kept"));
         }
 
         var lines = File.ReadAllLines(path).Select(l => JsonDocument.Parse(l).RootElement).ToList();
@@ -108,8 +104,7 @@ public class LineSinkTests
         }
     }
 
-    private static LogEvent Record(int thread, int number, string text) => new(DateTimeOffset.UnixEpoch, LogEventLevel.Information, null, Template,
-        [new("Thread", new ScalarValue(thread)), new("Number", new ScalarValue(number)), new("Text", new ScalarValue(text))]);
+    private static byte[] Record(int thread, int number, string text) => [.. JsonSerializer.SerializeToUtf8Bytes(new { thread, number, text }), 10];
 
     private sealed class Target : IDisposable
     {

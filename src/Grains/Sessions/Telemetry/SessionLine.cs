@@ -12,14 +12,14 @@ namespace Cavra.Actors.Sessions;
 internal sealed class SessionLine : IReadOnlyList<KeyValuePair<string, object?>>
 {
     private static readonly EventId Id = new(2010, "SessionEvent");
-    private readonly ImmutableArray<KeyValuePair<string, object?>> _fields;
+    private readonly List<KeyValuePair<string, object?>> _fields = new(16);
+    private readonly string _message;
 
     private SessionLine(Session? before, Session session, SessionEvent happened)
     {
-        var fields = ImmutableArray.CreateBuilder<KeyValuePair<string, object?>>(16);
         void Add(string name, object? value)
         {
-            if (value is not null) fields.Add(new(name, value));
+            if (value is not null) _fields.Add(new(name, value));
         }
 
         var step = happened.Step is { } number && number <= session.Plan.Steps.Length ? session.Plan.Steps[number - 1] : null;
@@ -49,19 +49,12 @@ internal sealed class SessionLine : IReadOnlyList<KeyValuePair<string, object?>>
             Add("execution_ms", end.ExecutionMs);
         }
 
-        // Few different texts, for the logger keeps each.
-        fields.Add(
-            new(
-                "{OriginalFormat}",
-                moving?.To is not null ? "{event_type}: session {session_id} is {to}"
-                    : happened.Step is null ? "{event_type}: session {session_id}"
-                    : "{event_type}: session {session_id} step {step_number}"
-            )
-        );
-        _fields = fields.DrainToImmutable();
+        _message = moving?.To is { } state ? $"{happened.Type}: session {session.Id.Value} is {state.WireName()}"
+            : happened.Step is null ? $"{happened.Type}: session {session.Id.Value}"
+            : $"{happened.Type}: session {session.Id.Value} step {happened.Step}";
     }
 
-    public int Count => _fields.Length;
+    public int Count => _fields.Count;
 
     public KeyValuePair<string, object?> this[int index] => _fields[index];
 
@@ -72,11 +65,11 @@ internal sealed class SessionLine : IReadOnlyList<KeyValuePair<string, object?>>
         if (log.IsEnabled(level)) log.Log(level, Id, new SessionLine(turn.Before, turn.After, happened), null, static (line, _) => line.ToString());
     }
 
-    public IEnumerator<KeyValuePair<string, object?>> GetEnumerator() => ((IEnumerable<KeyValuePair<string, object?>>)_fields).GetEnumerator();
+    public IEnumerator<KeyValuePair<string, object?>> GetEnumerator() => _fields.GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    public override string ToString() => string.Join(' ', _fields.Where(f => f.Key[0] != '{').Select(f => $"{f.Key}={f.Value}"));
+    public override string ToString() => _message;
 
     internal static LogLevel LevelOf(SessionEvent happened) =>
         happened switch
