@@ -36,6 +36,8 @@ internal static class ServerCommand
         start.Environment.Clear();
         start.Environment["PATH"] = SearchPath;
         start.Environment["LC_ALL"] = "C.UTF-8";
+        // Otherwise the C library gives each statement's memory back to the kernel and asks for it again: a fifth of the server's time.
+        start.Environment["GLIBC_TUNABLES"] = "glibc.malloc.trim_threshold=4194304:glibc.malloc.mmap_threshold=1048576";
 
         using var process = Process.Start(start) ?? throw new InvalidOperationException($"{argv[0]} did not start.");
         using var onTerminate = endsWithThisProcess ? PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => Kill(process)) : null;

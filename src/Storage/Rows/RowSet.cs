@@ -34,14 +34,15 @@ internal abstract class RowSet<TRow>
     }
 
     /// <summary>
-    /// Text such as <c>unnest($1::bigint[], $2::text[]) AS e(session_id, event_type)</c>; <paramref name="next"/> is the next free parameter.
+    /// Text such as <c>(SELECT unnest($1::bigint[]), unnest($2::text[])) AS e(session_id, event_type)</c>; <paramref name="next"/> is the next free
+    /// parameter. Not <c>unnest</c> in <c>FROM</c>, for which the server first copies each array into a store of its own.
     /// </summary>
     internal string Unnest(string alias, ref int next)
     {
         var arrays = new StringBuilder();
         foreach (var column in _columns)
-            arrays.Append(arrays.Length > 0 ? ", " : "").Append('$').Append(next++).Append("::").Append(column.Type).Append("[]");
-        return $"unnest({arrays}) AS {alias}({string.Join(", ", Names)})";
+            arrays.Append(arrays.Length > 0 ? ", " : "").Append("unnest($").Append(next++).Append("::").Append(column.Type).Append("[])");
+        return $"(SELECT {arrays}) AS {alias}({string.Join(", ", Names)})";
     }
 
     protected void Text(string name, Func<TRow, string?> value) => Own(name, "text", NpgsqlDbType.Text, value);
@@ -83,12 +84,22 @@ internal abstract class RowSet<TRow>
     private sealed class Column<T>(string name, string type, NpgsqlDbType element, Func<TRow, T> value) : Column(name, type)
     {
         private readonly List<T> _values = [];
+        private readonly NpgsqlParameter<T[]> _parameter = new() { NpgsqlDbType = NpgsqlDbType.Array | element };
 
         internal override void Add(TRow row) => _values.Add(value(row));
 
-        internal override NpgsqlParameter Parameter() =>
-            new NpgsqlParameter<List<T>> { TypedValue = _values, NpgsqlDbType = NpgsqlDbType.Array | element };
+        // The same object for each batch, as it remembers how its type is written; another for a second statement of one.
+        internal override NpgsqlParameter Parameter()
+        {
+            var parameter = _parameter.Collection is null ? _parameter : new() { NpgsqlDbType = _parameter.NpgsqlDbType };
+            parameter.TypedValue = [.. _values];
+            return parameter;
+        }
 
-        internal override void Clear() => _values.Clear();
+        internal override void Clear()
+        {
+            _values.Clear();
+            (_parameter.Collection, _parameter.TypedValue) = (null, []);
+        }
     }
 }
