@@ -13,6 +13,7 @@ try
         return 0;
     }
 
+    using var memory = IdleMemory.Start();
     await using var host = await RunningApi.Start(settings, configuration);
     await host.Ended();
     return 0;

@@ -63,8 +63,7 @@ internal static class Runtime
         else
         {
             silo.UseLocalhostClustering(ports.Silo, ports.Gateway, primarySiloEndpoint: null, serviceId: cluster.Id, clusterId: cluster.Id);
-            // A silo alone would evict itself: it is dated by the system's clock and judged by the host's, which may be another (CAVRA_CLOCK_OFFSET).
-            silo.Configure<ClusterMembershipOptions>(static o => o.EvictWhenMaxJoinAttemptTimeExceeded = false);
+            LoneSilo.Configure(silo);
         }
 
         if (cluster.HasDashboard) silo.AddDashboard(Watch);

@@ -5,7 +5,7 @@ namespace Cavra.Actors.Storage.LocalServer;
 /// <summary>Starts the server again when it dies under a running host. Tries without end, at most once in <see cref="LongestPause"/>.</summary>
 internal sealed class ClusterSupervisor : IAsyncDisposable
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
 

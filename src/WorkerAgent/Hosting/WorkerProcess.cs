@@ -1,3 +1,4 @@
+using Cavra.Actors.Installation;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Telemetry;
 using Cavra.Actors.WorkerAgent.Assignments;
@@ -49,6 +50,7 @@ internal static partial class WorkerProcess
             var settings = WorkerSettings.Read(args, Directory.GetCurrentDirectory());
             using var logs = WorkerLogs.Open(settings.Agent.Name, settings.Log, settings.LogLevel);
             using var traces = TraceExport.Start("cavra-worker", settings.Agent.Name);
+            using var memory = IdleMemory.Start();
             return await Run(settings, logs);
         }
         catch (Exception error) when (error is AgentStartException or PolicyDataException or FileNotFoundException or InvalidDataException)
