@@ -63,8 +63,9 @@ public sealed class PostgresStorage : IAsyncDisposable
     private PostgresStorage(StorageConnections connections, Func<SessionHistory, SessionView?> replay, TimeProvider time, ILoggerFactory loggers)
     {
         _connections = connections;
-        _groupCommit = new(connections, time, loggers.CreateLogger("Cavra.Actors.Storage.Journal"));
         Database = new(connections);
+        FormatLevels = new(Database);
+        _groupCommit = new(connections, FormatLevels, time, loggers.CreateLogger("Cavra.Actors.Storage.Journal"));
         var plans = new PlanCache(Database);
         var histories = new SessionHistories(Database, plans);
         _sessionIds = new SessionIds(Database, _sessionIdGate, time);
@@ -89,7 +90,6 @@ public sealed class PostgresStorage : IAsyncDisposable
         Changes = new ChangeReader(Database);
         Idempotency = new IdempotencyStore(Database, connections.Options.IdempotencyLifetime, time);
         Subjects = new(Database);
-        FormatLevels = new(Database);
         ConsoleKeys = new(connections);
         Credentials = new CredentialStore(Database);
         SealedRows = new SealedRows(Database);
@@ -332,9 +332,19 @@ public sealed class PostgresStorage : IAsyncDisposable
     {
         var log = loggers.CreateLogger("Cavra.Actors.Storage.Schema");
         var layout = await Migrations.ApplyAsync(owner, Migrations.Embedded, log, cancellationToken);
-        return new(new StorageConnections(forRole, options, layout), replay, time, loggers)
+        var storage = new PostgresStorage(new(forRole, options, layout), replay, time, loggers)
         {
             _indexes = IndexMaker.Start(owner, layout, log, time),
         };
+        try
+        {
+            await storage.FormatLevels.Read(cancellationToken);
+            return storage;
+        }
+        catch
+        {
+            await storage.DisposeAsync();
+            throw;
+        }
     }
 }

@@ -16,7 +16,7 @@ internal sealed class OneCommitEach(string database) : IScenario
         var events = new List<(int Seq, string Type, string Payload)>();
         await using (
             var read = source.CreateCommand(
-                "select event_id, event_type, payload::text from execution_events where session_id = (select max(session_id) from execution_sessions where state = 'completed') order by event_id"
+                "select event_id, event_type, payload::text from every_event where session_id = (select max(session_id) from execution_sessions where state = 'completed') order by event_id"
             )
         )
         await using (var rows = await read.ExecuteReaderAsync(cancellationToken))

@@ -23,8 +23,11 @@ public static class FormatLevel
     /// <summary>Runs that only looked at their targets give them back while people decide.</summary>
     public const int Fifth = 5;
 
+    /// <summary>A run that lives is fenced by a narrow row of its own, and the events of a commit share a row.</summary>
+    public const int Sixth = 6;
+
     /// <summary>The newest that this release knows.</summary>
-    public const int Newest = Fifth;
+    public const int Newest = Sixth;
 
     /// <summary>The label by which a worker says its newest: every release takes labels.</summary>
     public const string Label = "format";

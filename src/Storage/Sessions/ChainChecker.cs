@@ -5,11 +5,11 @@ using Cavra.Actors.Storage.Connections;
 
 namespace Cavra.Actors.Storage.Sessions;
 
-/// <summary>Checks a session's stored events against their hash chain and the head in the session's row.</summary>
+/// <summary>Checks a session's stored events against their hash chain and its head.</summary>
 public sealed class ChainChecker
 {
     private const string HeadStatement = """
-        SELECT tenant_id, head_hash, last_event_seq, retention_stage IS NOT NULL FROM execution_sessions
+        SELECT p.tenant_id, p.head_hash, p.last_event_seq, retention_stage IS NOT NULL FROM execution_sessions JOIN session_positions p USING (session_id)
         WHERE session_id = $1 AND coalesce(retention_stage, '') NOT IN ('removing_events', 'events_removed')
         """;
     private const string EventsStatement =
@@ -44,7 +44,7 @@ public sealed class ChainChecker
         {
             page = await _database.AsSystemAsync(
                 DatabaseReads.Sql(EventsStatement, session.Value, events.Count > 0 ? events[^1].EventId : long.MinValue, head.Seq),
-                (reader, token) => StoredEvents.ReadAllAsync(reader, session, token));
+                (reader, token) => StoredEvents.ReadAllAsync(reader, session, long.MinValue, long.MaxValue, token));
             events.AddRange(page);
         }
         while (page.Length > 0);

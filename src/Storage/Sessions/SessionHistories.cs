@@ -34,13 +34,13 @@ internal sealed class SessionHistories(DatabaseReads reads, PlanCache plans)
         if (await reads.AsSystemAsync(DatabaseReads.Sql(HeadStatement, session.Value), ReadHeadAsync) is not var (tenant, row)) return null;
         var plan = await plans.GetAsync(tenant, row.PlanDigest);
         var events = await reads.AsSystemAsync(
-            DatabaseReads.Sql(EventsStatement, session.Value, upTo), (reader, token) => StoredEvents.ReadAllAsync(reader, session, token));
+            DatabaseReads.Sql(EventsStatement, session.Value, upTo), (reader, token) => StoredEvents.ReadAllAsync(reader, session, 0, upTo, token));
         return new(tenant, plan, row, events);
     }
 
     /// <summary>The number of the session's last event; 0 when there is no such session.</summary>
     internal Task<long> LastSeqAsync(SessionId session) => reads.AsSystemAsync(
-        DatabaseReads.Sql("SELECT last_event_seq FROM execution_sessions WHERE session_id = $1", session.Value),
+        DatabaseReads.Sql("SELECT last_event_seq FROM session_positions WHERE session_id = $1", session.Value),
         static async (reader, token) => await reader.ReadAsync(token) ? reader.GetInt64(0) : 0);
 
     private static async Task<(TenantId Tenant, SessionStaticRow Row)?> ReadHeadAsync(NpgsqlDataReader reader, CancellationToken cancellationToken)

@@ -4,7 +4,6 @@ using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Wire;
-using Npgsql;
 
 namespace Cavra.Actors.Storage.Sessions;
 
@@ -16,13 +15,16 @@ internal sealed class SessionReader(DatabaseReads reads, SessionHistories histor
     private const int PageEvents = 256;
 
     private const string HeadStatement = """
-        SELECT environment, sandbox_profile, last_event_seq, live FROM execution_sessions
-        WHERE session_id = $1 AND tenant_id = $2 AND coalesce(retention_stage, '') NOT IN ('removing_events', 'events_removed')
+        SELECT environment, sandbox_profile, p.last_event_seq, p.live FROM execution_sessions s JOIN session_positions p USING (session_id)
+        WHERE session_id = $1 AND s.tenant_id = $2 AND coalesce(retention_stage, '') NOT IN ('removing_events', 'events_removed')
         """;
 
+    // The first event that is wanted may share the row of an earlier one.
     private const string EventsStatement = $"""
         SELECT {StoredEvents.Columns} FROM execution_events
-        WHERE session_id = $1 AND tenant_id = $2 AND event_id > $3 ORDER BY event_id LIMIT $4
+        WHERE session_id = $1 AND tenant_id = $2 AND (event_id > $3 OR followers IS NOT NULL)
+            AND event_id >= (SELECT coalesce(max(event_id), 0) FROM execution_events WHERE session_id = $1 AND event_id <= $3)
+        ORDER BY event_id LIMIT $4 + 1
         """;
 
     private const string LiveStatement = "SELECT session_id FROM execution_sessions WHERE tenant_id = $1 AND ticket_id = $2 AND live AND parent_id IS NULL";
@@ -107,17 +109,14 @@ internal sealed class SessionReader(DatabaseReads reads, SessionHistories histor
         => reads.AsTenantAsync(tenant, DatabaseReads.Sql(LiveStatement, tenant.Value, ticketId), async (reader, token)
             => await reader.ReadAsync(token) ? new SessionId(reader.GetInt64(0)) : (SessionId?)null, cancellationToken);
 
-    private Task<ImmutableArray<StoredEvent>> PageAsync(
-        TenantId tenant,
-        SessionId session,
-        long since,
-        int limit,
-        CancellationToken cancellationToken
-    ) =>
-        reads.AsTenantAsync<ImmutableArray<StoredEvent>>(
+    private async Task<ImmutableArray<StoredEvent>> PageAsync(
+        TenantId tenant, SessionId session, long since, int limit, CancellationToken cancellationToken)
+    {
+        var events = await reads.AsTenantAsync(
             tenant,
             DatabaseReads.Sql(EventsStatement, session.Value, tenant.Value, since, limit),
-            (NpgsqlDataReader reader, CancellationToken cancellationToken) => StoredEvents.ReadAllAsync(reader, session, cancellationToken),
-            cancellationToken
-        );
+            (reader, token) => StoredEvents.ReadAllAsync(reader, session, since, long.MaxValue, token),
+            cancellationToken);
+        return events.Length > limit ? events[..limit] : events;
+    }
 }

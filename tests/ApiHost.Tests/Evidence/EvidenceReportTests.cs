@@ -17,7 +17,7 @@ public sealed class EvidenceReportTests(ApiFixture fixture)
     {
         var tenant = fixture.NewTenant();
         var (good, bad) = await TwoRuns(tenant);
-        await fixture.Host.Execute($"UPDATE execution_events SET actor = 'mallory' WHERE session_id = {bad} AND event_id = 2");
+        await fixture.Host.Execute($"UPDATE execution_events SET actor = 'mallory' WHERE session_id = {bad} AND event_id = 1");
 
         var report = await tenant.Auditor.Get($"{Path}?{Range}&environment=dev");
 

@@ -142,7 +142,7 @@ internal static class Samples
                 Actor = "system",
                 WorkerId = "w1",
                 TraceId = "4bf92f3577b34da6a3ce929d0e0e4736",
-                CreatedAt = Start.AddMilliseconds(after + n),
+                CreatedAt = Start.AddMilliseconds(after + 1),
                 Hash = default,
             });
             events.Add(stored);

@@ -96,7 +96,7 @@ public sealed class RestartTests(ITestOutputHelper output)
     {
         await using var connection = new NpgsqlConnection(installation.Dev.Database);
         await connection.OpenAsync();
-        await using var command = new NpgsqlCommand("SELECT count(*) FROM execution_events WHERE event_type = $1", connection);
+        await using var command = new NpgsqlCommand("SELECT count(*) FROM every_event WHERE event_type = $1", connection);
         command.Parameters.Add(new() { Value = type });
         return (long)(await command.ExecuteScalarAsync())!;
     }

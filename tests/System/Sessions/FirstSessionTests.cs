@@ -54,7 +54,7 @@ public sealed class FirstSessionTests(UsualInstallation usual)
 
         await HistoryChecker.ShouldHold(installation.Dev.Database);
         await using var database = NpgsqlDataSource.Create(installation.Dev.Database);
-        await using var count = database.CreateCommand("select count(*) from execution_events where session_id = $1");
+        await using var count = database.CreateCommand("select count(*) from every_event where session_id = $1");
         count.Parameters.AddWithValue(session);
         (await count.ExecuteScalarAsync()).ShouldBe((long)events.Count);
     }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Storage.LocalServer;
 using Cavra.Actors.Storage.Schema;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -94,8 +95,12 @@ internal sealed class SharedPostgres
         // Made under another name and renamed, so that a half-made template is never used.
         await ExecuteAsync("DROP DATABASE IF EXISTS template_draft WITH (FORCE)");
         await ExecuteAsync("CREATE DATABASE template_draft TEMPLATE template0");
-        await Migrations.ApplyAsync(
-            ConnectionString("cavra_owner", "template_draft") + ";Pooling=false", NullLogger.Instance, CancellationToken.None);
+        var draft = ConnectionString("cavra_owner", "template_draft") + ";Pooling=false";
+        await Migrations.ApplyAsync(draft, NullLogger.Instance, CancellationToken.None);
+        // As the first host of an empty database does.
+        await using (var source = NpgsqlDataSource.Create(draft))
+        await using (var raise = source.CreateCommand($"UPDATE installation SET format_level = {FormatLevel.Newest}"))
+            await raise.ExecuteNonQueryAsync();
         await ExecuteAsync($"ALTER DATABASE template_draft RENAME TO {_template}");
     }
 
