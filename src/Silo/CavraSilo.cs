@@ -34,6 +34,7 @@ using Cavra.Actors.Sessions.Starting;
 using Cavra.Actors.Storage;
 using Cavra.Actors.Targets;
 using Cavra.Actors.Subjects;
+using Cavra.Actors.Workers;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -166,6 +167,7 @@ public static class CavraSilo
         services.AddStores();
         services.TryAddSingleton(_ => new Meter("Cavra.Actors"));
         services.AddGrainTelemetry();
+        services.AddSingleton<LocalChannels>();
         return services.AddGrainRuntime(settings);
     }
 

@@ -19,6 +19,10 @@ public static class EventChain
     private const int FieldCount = 9;
     private const int LongestNumber = 20;
 
+    // OpenSSL takes longer to set a hash up than to compute that of an event.
+    [ThreadStatic]
+    private static IncrementalHash? t_hash;
+
     /// <summary>What stands before a session's first event; binds the chain to tenant and session.</summary>
     public static ImmutableArray<byte> Genesis(TenantId tenant, SessionId session) => ImmutableCollectionsMarshal.AsImmutableArray(
         SHA256.HashData(Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"cavra.chain.v1|{session.Value}|{tenant.Value}"))));
@@ -47,7 +51,9 @@ public static class EventChain
             Text(stored.WorkerId);
             Text(stored.TraceId);
             Number(stored.CreatedAt.ToUnixTimeMilliseconds());
-            return ImmutableCollectionsMarshal.AsImmutableArray(SHA256.HashData(buffer.AsSpan(0, length)));
+            var hash = t_hash ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+            hash.AppendData(buffer, 0, length);
+            return ImmutableCollectionsMarshal.AsImmutableArray(hash.GetHashAndReset());
 
             void Number(long? value)
             {

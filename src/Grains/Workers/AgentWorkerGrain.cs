@@ -13,7 +13,8 @@ namespace Cavra.Actors.Workers;
 /// </summary>
 [GrainType("agentworker")]
 [Reentrant]
-internal sealed partial class AgentWorkerGrain(IWorkerStore store, TimeProvider time, WorkerTiming timing, ILogger<AgentWorkerGrain> log)
+internal sealed partial class AgentWorkerGrain(
+    IWorkerStore store, TimeProvider time, WorkerTiming timing, ILogger<AgentWorkerGrain> log, LocalChannels? local = null)
     : Grain, IAgentWorker, IAgentPort, IRemindable, IDisposable
 {
     private WorkerStatus _status = WorkerStatus.None;
@@ -196,7 +197,7 @@ internal sealed partial class AgentWorkerGrain(IWorkerStore store, TimeProvider 
         var decision = Observe(new WorkerCommand.Use(frame.SessionId, frame.AssignmentId, ends, Now()));
         if (_channel is not null && decision.Accepted)
         {
-            Send(_channel, frame);
+            Send(local?.Nearest(_channel) ?? _channel, frame);
             return Task.FromResult(true);
         }
 

@@ -13,41 +13,48 @@ namespace Cavra.Actors.WorkerAgent.Assignments;
 /// </summary>
 public sealed class EvaluatedPolicy(PolicyDataSource data) : IStepPolicy
 {
+    private readonly StepMemory<Asked> _refusals = new(static (step, asked) =>
+        HostData.Variants(step).Select(variant => RefusalOf(variant, asked)).FirstOrDefault(refusal => refusal is not null));
+
     /// <inheritdoc/>
     public string? Refusal(AssignFrame assignment, PlannedStep step, bool isRollback) =>
-        HostData.Variants(step).Select(variant => RefusalOf(assignment, variant, isRollback)).FirstOrDefault(refusal => refusal is not null);
+        _refusals.Of(step, new(data.Of(assignment.TenantId), assignment.EnvironmentProfile, assignment.ValidationMode, isRollback));
 
-    private string? RefusalOf(AssignFrame assignment, PlannedStep step, bool isRollback)
+    private static string? RefusalOf(PlannedStep step, Asked asked)
     {
+        var (data, profile, mode, isRollback) = asked;
         var planned = isRollback ? step.RollbackDecision ?? step.Decision : step.Decision;
         if (planned.Verdict == Verdict.Deny)
             return planned.Reason;
-        var question = isRollback
-            ? PolicyQuestion.OfRollback(step, assignment.EnvironmentProfile)
-            : PolicyQuestion.Of(step, assignment.EnvironmentProfile);
+        var question = isRollback ? PolicyQuestion.OfRollback(step, profile) : PolicyQuestion.Of(step, profile);
         if (question is null)
             return $"step {step.Number} has no rollback";
-        var decision = PolicyEvaluator.Evaluate(question, data.Of(assignment.TenantId));
+        var decision = PolicyEvaluator.Evaluate(question, data);
         if (decision.Verdict == Verdict.Deny)
             return decision.Reason;
         // What people must agree to for its rollback, they agreed to with the step. A single approval of a rollback is nobody's, but for another
         // account.
         var isUnasked = step.Decision.Verdict == Verdict.Allow && decision.Verdict == Verdict.RequireApproval && step.Rollback?.Become is not null;
         var exceeds = isRollback ? (decision.TwoKey && !step.Decision.TwoKey) || isUnasked
-            : PolicyStrictness.Exceeds(decision, step, assignment.ValidationMode);
+            : PolicyStrictness.Exceeds(decision, step, mode);
         return exceeds ? $"this worker's policy asks for more than was approved: {decision.Reason}" : null;
     }
+
+    private sealed record Asked(PolicyData Data, EnvironmentProfile Profile, ValidationMode? Mode, bool IsRollback);
 }
 
 /// <summary>The step digest of the plan compiler, computed again from what the assignment brought.</summary>
 public sealed class RecomputedDigest : IStepDigest
 {
+    private readonly StepMemory<(StepOrigin Origin, bool IsRollback)> _digests =
+        new(static (step, of) => of.IsRollback ? StepDigest.OfRollback(step, of.Origin) : StepDigest.Of(step, of.Origin));
+
     /// <inheritdoc/>
     public string? Compute(AssignFrame assignment, PlannedStep step, bool isRollback)
     {
         if (assignment.RunbookId is null || assignment.RunbookDigest is null)
             return null;
         var origin = new StepOrigin(assignment.RunbookId, assignment.RunbookVersion, assignment.RunbookDigest, assignment.EnvironmentProfile);
-        return isRollback ? StepDigest.OfRollback(step, origin) : StepDigest.Of(step, origin);
+        return _digests.Of(step, (origin, isRollback));
     }
 }

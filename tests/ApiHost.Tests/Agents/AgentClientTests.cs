@@ -25,7 +25,7 @@ public sealed class AgentClientTests
             asked.Add($"{wanted.Name} {arguments[0]}");
             return wanted == typeof(IExecutionSession) ? session : null;
         });
-        var client = new AgentClients(grains).Of(new AgentIdentity(new WorkerId("worker-a"), [], "key"));
+        var client = new AgentClients(grains, new()).Of(new AgentIdentity(new WorkerId("worker-a"), [], "key"));
 
         _ = client.Port;
         await client.Report(new SessionId(7), []);

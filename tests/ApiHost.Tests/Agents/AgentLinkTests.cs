@@ -22,7 +22,7 @@ public sealed class AgentLinkTests
                     : Task.FromResult(((ImmutableArray<SessionFrame>)args[1]!).Select(_ => new FrameReceipt(true, false, null)).ToImmutableArray())
         );
         using var link = new AgentLink(
-            new AgentClient(Recorder.Of<IGrainFactory>((_, _) => session), new WorkerId("w")),
+            new AgentClient(Recorder.Of<IGrainFactory>((_, _) => session), new(), new WorkerId("w")),
             "c",
             TimeProvider.System,
             RedactionRules.BuiltIn,

@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Assignments;
@@ -42,6 +43,24 @@ public sealed class EvaluatedPolicyTests : IDisposable
         (refusal is not null).ShouldBe(isRefused, refusal);
         if (isRefused)
             refusal.ShouldNotBeNull().ShouldContain("Not here.");
+    }
+
+    /// <summary>Runs of one plan share their steps, and with them what the worker remembers of its judgement.</summary>
+    [Fact]
+    public void SameStep_UnderOtherDataOrForAnotherTenant_IsJudgedAnew()
+    {
+        const string Strict = """
+            {version: 1, trusted_folders: [/bin], shell_builtins: [echo], allow: [], rules: [{id: own, effect: deny, reason: No., programs: [echo]}]}
+            """;
+        var source = PolicyDataSource.Open(null, TimeProvider.System);
+        var (policy, step) = (new EvaluatedPolicy(source), StandIn.Step(1, "echo x"));
+        var assignment = StandIn.Assignment(1, step);
+        policy.Refusal(assignment, step, isRollback: false).ShouldBeNull();
+
+        source.Accept(new[] { assignment.TenantId }.ToFrozenDictionary(tenant => tenant, _ => PolicyData.Load(Strict, out var _)!), null);
+
+        policy.Refusal(assignment, step, isRollback: false).ShouldNotBeNull().ShouldContain("No.");
+        policy.Refusal(assignment with { TenantId = new("other") }, step, isRollback: false).ShouldBeNull();
     }
 
     [Fact]

@@ -16,6 +16,7 @@ internal sealed class SessionWorkerLink(SessionContext context, StoredSession st
     private (RunKey Key, bool IsHeld)? _commandSent;
     private RunKey? _stopSent;
     private AssignmentUpdate? _told;
+    private (WorkerId Id, IAgentWorker Grain)? _called;
 
     /// <summary>When the command that is out was sent.</summary>
     public DateTimeOffset CommandSentAt { get; private set; }
@@ -67,7 +68,7 @@ internal sealed class SessionWorkerLink(SessionContext context, StoredSession st
         {
             var (worker, assignment, reason) = _releases.Dequeue();
             var last = SessionFrames.Cancel(session, assignment, reason);
-            if (!await context.Attempt(() => context.Grains.GetGrain<IAgentWorker>(worker.Value).EndAssignment(last)))
+            if (!await context.Attempt(() => GrainOf(worker).EndAssignment(last)))
                 _releases.Enqueue((worker, assignment, reason));
         }
     }
@@ -89,11 +90,15 @@ internal sealed class SessionWorkerLink(SessionContext context, StoredSession st
 
         var sent = false;
         var told = await context.Attempt(async () =>
-            sent = await context.Grains.GetGrain<IAgentWorker>(worker.Value).UpdateAssignment(update with { Frames = frames })
+            sent = await GrainOf(worker).UpdateAssignment(update with { Frames = frames })
         );
         if (told) _told = update;
         if (sent) NoteSent(session, frames);
     }
+
+    // Making a reference costs as much as a call by it.
+    private IAgentWorker GrainOf(WorkerId worker) =>
+        (_called = _called?.Id == worker ? _called : (worker, context.Grains.GetGrain<IAgentWorker>(worker.Value))).Value.Grain;
 
     private ImmutableArray<SessionFrame> DueFrames(Session session)
     {
