@@ -5,12 +5,12 @@ using Cavra.Actors.Runbooks;
 
 IScenario[] all = [new ThreeStepRuns(), new SandboxedSteps(), new LiveEvents(), new Memory(), new RedactedOutput()];
 
-// Needs root and takes a minute: runs when named.
+// Needs root and takes minutes: runs when named.
 IScenario[] fleets = [new Fleet()];
 IScenario[] peers = [new Peers()];
 
 // These take minutes, one needs a C compiler too: they run when named.
-IScenario[] clusters = [new ClusterRuns(), new SiloFailover(), new RestartWithLiveSessions(), new Years(), new Trials(), new Client()];
+IScenario[] clusters = [new ClusterRuns(), new SiloFailover(), new RestartWithLiveSessions(), new Years(), new Trials(), new Client(), new AtRest()];
 
 var known = string.Join(", ", all.Concat(peers).Concat(fleets).Concat(clusters).Select(s => s.Name));
 var only = new Option<string[]>("--only") { Description = "scenarios to run: " + known, AllowMultipleArgumentsPerToken = true };
@@ -84,7 +84,7 @@ root.SetAction(
         return failed == 0 ? 0 : 1;
     }
 );
-var fleet = new Command("fleet", "Measures steps on 200 hosts against plain ssh and Ansible; the same as --only fleet.") { json };
+var fleet = new Command("fleet", "Measures steps on 1,000 hosts against plain ssh and Ansible; the same as --only fleet.") { json };
 fleet.SetAction(
     (arguments, cancellation) =>
     {

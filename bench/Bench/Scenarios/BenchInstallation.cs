@@ -7,7 +7,7 @@ namespace Cavra.Actors.Bench.Scenarios;
 internal static class BenchInstallation
 {
     /// <summary>Starts it; with <paramref name="noop"/> nothing is executed behind the exec boundary, all else is real.</summary>
-    internal static Task<RunningInstallation> Start(bool noop, int workers = 1, string? programs = null) =>
+    internal static Task<RunningInstallation> Start(bool noop, int workers = 1, string? programs = null, bool samples = true) =>
         RunningInstallation.Start(
             programs ?? RunningCluster.Programs,
             Directory.CreateTempSubdirectory("cavra-").FullName,
@@ -18,6 +18,7 @@ internal static class BenchInstallation
                 ["CAVRA_API__RATE_LIMIT"] = "1000000",
                 ["CAVRA_API__BURST"] = "1000000",
                 ["CAVRA_BENCH_NOOP_EXECUTOR"] = noop ? "true" : "false",
+                ["CAVRA_RUNBOOKS"] = samples ? "" : RunningInstallation.NoSamples,
                 ["DOTNET_TieredPGO"] = "1",
             },
             noop ? ["--bench-noop-executor", "--max-concurrency", "256"] : ["--max-concurrency", "16"]

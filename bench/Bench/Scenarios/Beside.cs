@@ -40,9 +40,7 @@ internal sealed class Beside(string checkout) : IScenario
             await BenchInstallation.AwaitWorkers(side.Installation, 1);
         }
 
-        // Compiled code is optimized in stages: the first ten thousand runs measure the compiler.
-        for (var n = 0; n < 3; n++)
-            foreach (var side in sides) await NoopRuns.Run(side.Installation, 64, context.Duration * 2, cancellationToken);
+        foreach (var side in sides) await NoopRuns.Run(side.Installation, 64, context.WarmUp, cancellationToken);
         for (var n = 0; n < Rounds; n++)
             foreach (var side in n % 2 == 0 ? sides : sides.Reverse())
                 await side.Measure(context.Duration, cancellationToken);

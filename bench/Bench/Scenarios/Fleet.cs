@@ -7,16 +7,16 @@ using Cavra.Actors.Testing.Ssh;
 namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>
-/// <c>fleet</c>: one command, and three steps, on 200 SSH endpoints at 20 at once; against plain <c>ssh</c> in <c>xargs -P 20</c> and against
+/// <c>fleet</c>: one command on 1,000 hosts, and three steps on 200, at 20 at once; against plain <c>ssh</c> in <c>xargs -P 20</c> and against
 /// Ansible with 20 forks. One server with 200 addresses answers for all of them. Ansible takes so much longer that it gets some of the hosts only,
 /// and hosts a second are compared.
 /// </summary>
 internal sealed class Fleet : IScenario
 {
-    private const int Hosts = 200;
+    private const int Hosts = 1000;
+    private const int Addresses = 200;
     private const int AtOnce = 20;
-    private const int HostsOfAnsible = 40;
-    private const int Rounds = 2;
+    private const int HostsOfAnsible = 100;
     private const string Machine = "fleet";
     private const string Credential = "cred-bench-ssh";
 
@@ -25,7 +25,8 @@ internal sealed class Fleet : IScenario
     public async Task Run(BenchContext context, CancellationToken cancellationToken)
     {
         await using var machine = await SshHosts.Start(new SshHostSetup(Machine));
-        var endpoints = (await machine.AddAddresses(Machine, Hosts)).Select((address, index) => ($"fleet-{index + 1:000}", address)).ToList();
+        var addresses = await machine.AddAddresses(Machine, Addresses);
+        var endpoints = Enumerable.Range(0, Hosts).Select(n => ($"fleet-{n + 1:0000}", addresses[n % Addresses])).ToList();
         var folder = Directory.CreateTempSubdirectory("cavra-bench-fleet-").FullName;
         try
         {
@@ -44,33 +45,29 @@ internal sealed class Fleet : IScenario
     private async Task Measure(BenchContext context, RunningInstallation installation, string folder, CancellationToken cancellationToken)
     {
         // The first run pays for what a fresh process compiles and a fresh database has not read yet.
-        await Session(installation, steps: 1, cancellationToken);
-        await Ssh(folder, steps: 1, cancellationToken);
+        await Session(installation, steps: 3, cancellationToken);
         var hasAnsible = File.Exists("/usr/bin/ansible-playbook");
         if (!hasAnsible)
             await Console.Error.WriteLineAsync("bench: fleet: no comparison with Ansible, which is not installed: apt-get install ansible-core");
         foreach (var (steps, what) in new[] { (1, "one command"), (3, "three steps") })
         {
-            // In turns, so that whatever else the machine does hits all of them.
-            var (ours, ssh) = (TimeSpan.MaxValue, TimeSpan.MaxValue);
-            for (var round = 0; round < Rounds; round++)
-            {
-                ours = Least(ours, await Session(installation, steps, cancellationToken));
-                ssh = Least(ssh, await Ssh(folder, steps, cancellationToken));
-            }
-
-            context.Add(Name, $"{what}, hosts/s", Hosts / ours.TotalSeconds, "1/s");
-            context.Add(Name, $"{what}, hosts/s of xargs ssh", Hosts / ssh.TotalSeconds, "1/s");
-            context.Add(Name, $"{what}, time over xargs ssh", ours / ssh, "x", "<= 1.3", ours / ssh <= 1.3);
+            // Half of it before and half behind ours, so that a machine that changes its speed hits both.
+            var hosts = HostsOf(steps);
+            var ssh = await Ssh(folder, steps, hosts / 2, cancellationToken);
+            var ours = await Session(installation, steps, cancellationToken);
+            ssh += await Ssh(folder, steps, hosts / 2, cancellationToken);
+            context.Add(Name, $"{what}, hosts/s", hosts / ours.TotalSeconds, "1/s");
+            context.Add(Name, $"{what}, hosts/s of xargs ssh", hosts / ssh.TotalSeconds, "1/s");
+            context.Add(Name, $"{what}, time over xargs ssh", ours / ssh, "x", "<= 1", ours <= ssh);
             if (!hasAnsible)
                 continue;
-            var ansible = await Ansible(folder, steps, cancellationToken) * Hosts / HostsOfAnsible;
-            context.Add(Name, $"{what}, hosts/s of Ansible", Hosts / ansible.TotalSeconds, "1/s");
-            context.Add(Name, $"{what}, times as fast as Ansible", ansible / ours, "x", ">= 4", ansible / ours >= 4);
+            var ansible = await Ansible(folder, steps, cancellationToken) * hosts / HostsOfAnsible;
+            context.Add(Name, $"{what}, hosts/s of Ansible", hosts / ansible.TotalSeconds, "1/s");
+            context.Add(Name, $"{what}, times as fast as Ansible", ansible / ours, "x", ">= 6", ansible / ours >= 6);
         }
     }
 
-    private static TimeSpan Least(TimeSpan one, TimeSpan other) => one < other ? one : other;
+    private static int HostsOf(int steps) => steps == 1 ? Hosts : Addresses;
 
     /// <summary>From the request to the session's end, with plan, policy, journal, events and results of every host.</summary>
     private static async Task<TimeSpan> Session(RunningInstallation installation, int steps, CancellationToken cancellationToken)
@@ -81,11 +78,13 @@ internal sealed class Fleet : IScenario
         return end == "session.completed" ? clock.Elapsed : throw new InvalidOperationException($"session {session} ended with {end}");
     }
 
-    private static async Task<TimeSpan> Ssh(string folder, int steps, CancellationToken cancellationToken)
+    private static async Task<TimeSpan> Ssh(string folder, int steps, int hosts, CancellationToken cancellationToken)
     {
+        var names = (await File.ReadAllLinesAsync(Path.Combine(folder, "names"), cancellationToken)).Take(hosts);
+        await File.WriteAllLinesAsync(Path.Combine(folder, "some"), names, cancellationToken);
         var clock = Stopwatch.StartNew();
         for (var step = 0; step < steps; step++)
-            await Program(folder, "xargs", ["-a", "names", "-P", $"{AtOnce}", "-I{}", "ssh", "-F", "ssh_config", "{}", "true"], cancellationToken);
+            await Program(folder, "xargs", ["-a", "some", "-P", $"{AtOnce}", "-I{}", "ssh", "-F", "ssh_config", "{}", "true"], cancellationToken);
         return clock.Elapsed;
     }
 
@@ -120,13 +119,12 @@ internal sealed class Fleet : IScenario
         SshHosts machine, string folder, IReadOnlyList<(string Name, string Address)> endpoints, CancellationToken cancellationToken)
     {
         var key = machine[Machine].HostKey;
-        await File.WriteAllLinesAsync(Path.Combine(folder, "names"), endpoints.Select(e => e.Name), cancellationToken);
-        await File.WriteAllLinesAsync(Path.Combine(folder, "known_hosts"), endpoints.Select(e => $"{e.Address} {key}"), cancellationToken);
+        await File.WriteAllLinesAsync(Path.Combine(folder, "names"), endpoints.Select(e => e.Address), cancellationToken);
+        await File.WriteAllLinesAsync(Path.Combine(folder, "known_hosts"), endpoints.Take(Addresses).Select(e => $"{e.Address} {key}"), cancellationToken);
         var login = $"  User deploy\n  IdentityFile {machine.KeyFile}\n  IdentitiesOnly yes\n  BatchMode yes\n";
-        var hosts = string.Concat(endpoints.Select(e => $"Host {e.Name}\n  HostName {e.Address}\n"));
-        var settings = $"{hosts}Host *\n{login}  UserKnownHostsFile {folder}/known_hosts\n";
+        var settings = $"Host *\n{login}  UserKnownHostsFile {folder}/known_hosts\n";
         await File.WriteAllTextAsync(Path.Combine(folder, "ssh_config"), settings, cancellationToken);
-        var names = string.Concat(endpoints.Take(HostsOfAnsible).Select(e => e.Name + "\n"));
+        var names = string.Concat(endpoints.Take(HostsOfAnsible).Select(e => e.Address + "\n"));
         var variables = $"ansible_ssh_common_args=-F {folder}/ssh_config\nansible_python_interpreter=/usr/bin/python3\n";
         await File.WriteAllTextAsync(Path.Combine(folder, "inventory"), $"{names}[all:vars]\n{variables}", cancellationToken);
         foreach (var steps in new[] { 1, 3 })
@@ -147,12 +145,13 @@ internal sealed class Fleet : IScenario
         using var admin = installation.Client("admin");
         var key = await File.ReadAllBytesAsync(machine.KeyFile, cancellationToken);
         await Send(admin, HttpMethod.Put, $"/api/v1/credentials/{Credential}?scope=dev", key, cancellationToken);
-        var hosts = new JsonArray([.. endpoints.Select(e => (JsonNode)new JsonObject
+        var hosts = new JsonArray([.. endpoints.Select((e, n) => (JsonNode)new JsonObject
         {
             ["name"] = e.Name,
             ["address"] = e.Address,
             ["user"] = "deploy",
             ["environment"] = "dev",
+            ["labels"] = new JsonObject { ["few"] = n < Addresses ? "yes" : "no" },
             ["key_credential"] = Credential,
             ["host_keys"] = new JsonArray(machine[Machine].HostKey),
         })]);
@@ -160,7 +159,7 @@ internal sealed class Fleet : IScenario
         foreach (var steps in new[] { 1, 3 })
         {
             var yaml = new StringBuilder($"runbook_id: rb-bench-fleet-{steps}\ntitle: True on many hosts\nowner: bench\nenvironments: [dev]\n");
-            yaml.Append($"hosts: all\nrollout: {{at_once: {AtOnce}}}\nsteps:\n");
+            yaml.Append($"hosts: {(HostsOf(steps) == Hosts ? "all" : "few=yes")}\nrollout: {{at_once: {AtOnce}}}\nsteps:\n");
             for (var step = 1; step <= steps; step++)
                 yaml.Append($"  - {{name: s{step}, command: [\"true\"], confidence_score: 1.0}}\n");
             await BenchInstallation.Put(installation, $"rb-bench-fleet-{steps}", yaml.ToString());

@@ -20,6 +20,9 @@ internal sealed class BenchContext
     /// <summary>How long one measured run takes.</summary>
     internal required TimeSpan Duration { get; init; }
 
+    /// <summary>How long load comes before anything counts. Code is optimized in stages: the first ten thousand runs measure the compiler.</summary>
+    internal TimeSpan WarmUp => Duration * 10;
+
     /// <summary>Results so far, of this scenario and those before.</summary>
     internal IReadOnlyList<Measurement> Results => _results;
 

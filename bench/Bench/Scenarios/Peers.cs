@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net.Http.Json;
 using System.Net.Sockets;
 using Cavra.Actors.Bench.Load;
+using Cavra.Actors.Bench.Report;
 using Npgsql;
 
 namespace Cavra.Actors.Bench.Scenarios;
@@ -12,19 +13,43 @@ namespace Cavra.Actors.Bench.Scenarios;
 /// </summary>
 internal sealed class Peers : IScenario
 {
+    private const int Rounds = 3;
+
     public string Name => "peers";
 
     public async Task Run(BenchContext context, CancellationToken cancellationToken)
     {
         var folder = Path.Combine(Path.GetTempPath(), "cavra-bench-peers");
         await Install(folder, cancellationToken);
-        await Restate(context, folder, cancellationToken);
-        await Dbos(context, folder, cancellationToken);
-        if (context.Value("wf3", "sessions/s at 64") is not { } ours) return;
-        foreach (var peer in (string[])["restate", "dbos"])
+        await using var installation = await BenchInstallation.Start(noop: true);
+        await BenchInstallation.Put(installation, "rb-bench-noop", BenchInstallation.NoopRunbook);
+        await BenchInstallation.AwaitWorkers(installation, 1);
+        var own = new Side("Cavra", (clients, duration) => NoopRuns.Run(installation, clients, duration, cancellationToken));
+        await Restate(folder, restate => Dbos(folder, dbos => Compare(context, own, restate, dbos), cancellationToken), cancellationToken);
+    }
+
+    // By turns: the speed of a shared machine changes from minute to minute.
+    private async Task Compare(BenchContext context, Side own, Side restate, Side dbos)
+    {
+        Side[] sides = [own, restate, dbos];
+        foreach (var side in sides) await side.Load(64, context.WarmUp);
+        for (var round = 0; round < Rounds; round++)
+            foreach (var side in sides)
+            {
+                side.PerSecond += (await side.Load(64, context.Duration)).PerSecond / Rounds;
+                side.Alone += (await side.Load(1, context.Duration)).Latencies.Percentile(50) / Rounds;
+            }
+
+        foreach (var side in sides)
         {
-            if (context.Value(peer, "runs/s at 64") is { } theirs)
-                context.Add(Name, $"times {peer} at 64", ours / theirs, "x", ">= 5", ours / theirs >= 5);
+            context.Add(Name, $"{side.Name}: runs/s at 64", side.PerSecond, "1/s");
+            context.Add(Name, $"{side.Name}: p50 at 1", side.Alone, "ms");
+        }
+
+        foreach (var (peer, aim) in new[] { (restate, 2), (dbos, 5) })
+        {
+            context.Add(Name, $"times {peer.Name} at 64", own.PerSecond / peer.PerSecond, "x", $">= {aim}", own.PerSecond >= aim * peer.PerSecond);
+            context.Add(Name, $"p50 at 1 over that of {peer.Name}", own.Alone / peer.Alone, "x", "< 1", own.Alone < peer.Alone);
         }
     }
 
@@ -41,7 +66,7 @@ internal sealed class Peers : IScenario
         if (npm.ExitCode != 0) throw new InvalidOperationException($"npm install of the peers failed; see {folder}/npm.log");
     }
 
-    private static async Task Restate(BenchContext context, string folder, CancellationToken cancellationToken)
+    private static async Task Restate(string folder, Func<Side, Task> use, CancellationToken cancellationToken)
     {
         var data = Directory.CreateTempSubdirectory("cavra-restate-").FullName;
         var (ingress, admin, fabric, worker) = (FreePort(), FreePort(), FreePort(), FreePort());
@@ -68,7 +93,7 @@ internal sealed class Peers : IScenario
                 cancellationToken
             );
             registered.EnsureSuccessStatusCode();
-            await Measure(context, "restate", new Uri($"http://127.0.0.1:{ingress}"), "/runs/run", cancellationToken);
+            await use(Peer("Restate", new Uri($"http://127.0.0.1:{ingress}"), "/runs/run", cancellationToken));
         }
         finally
         {
@@ -79,7 +104,7 @@ internal sealed class Peers : IScenario
         }
     }
 
-    private static async Task Dbos(BenchContext context, string folder, CancellationToken cancellationToken)
+    private static async Task Dbos(string folder, Func<Side, Task> use, CancellationToken cancellationToken)
     {
         // Its own database in the same kind of PostgreSQL that ours uses.
         await using var installation = await BenchInstallation.Start(noop: true, workers: 0);
@@ -102,7 +127,7 @@ internal sealed class Peers : IScenario
         try
         {
             await AwaitPort(port, cancellationToken);
-            await Measure(context, "dbos", new Uri($"http://127.0.0.1:{port}"), "/", cancellationToken);
+            await use(Peer("DBOS", new Uri($"http://127.0.0.1:{port}"), "/", cancellationToken));
         }
         finally
         {
@@ -111,18 +136,8 @@ internal sealed class Peers : IScenario
         }
     }
 
-    private static async Task Measure(BenchContext context, string peer, Uri address, string path, CancellationToken cancellationToken)
-    {
-        byte[] Request(int client, long n) => HttpConnection.Post(address, path, $"\"BENCH-{client}-{n}\"");
-        await ClosedLoop.Run(address, 16, context.Duration / 2, Request, Check, cancellationToken);
-        foreach (var clients in (int[])[1, 64])
-        {
-            var (perSecond, latencies) = await ClosedLoop.Run(address, clients, context.Duration, Request, Check, cancellationToken);
-            context.Add(peer, $"runs/s at {clients}", perSecond, "1/s");
-            context.Add(peer, $"p50 at {clients}", latencies.Percentile(50), "ms");
-            context.Add(peer, $"p99 at {clients}", latencies.Percentile(99), "ms");
-        }
-    }
+    private static Side Peer(string name, Uri address, string path, CancellationToken cancellationToken) => new(name, (clients, duration) =>
+        ClosedLoop.Run(address, clients, duration, (client, n) => HttpConnection.Post(address, path, $"\"BENCH-{client}-{n}\""), Check, cancellationToken));
 
     private static void Check(int status, ReadOnlyMemory<byte> body)
     {
@@ -170,5 +185,12 @@ internal sealed class Peers : IScenario
                 // Not listening yet.
             }
         }
+    }
+
+    private sealed record Side(string Name, Func<int, TimeSpan, Task<(double PerSecond, Latencies Latencies)>> Load)
+    {
+        internal double PerSecond { get; set; }
+
+        internal double Alone { get; set; }
     }
 }
