@@ -16,6 +16,7 @@ internal sealed class JournalQueue
     private readonly object _gate = new();
     private List<JournalEntry> _waiting = [];
     private bool _isAwaited;
+    private bool _isIdle;
     private bool _isClosed;
 
     /// <exception cref="ObjectDisposedException">It has been closed.</exception>
@@ -27,8 +28,9 @@ internal sealed class JournalQueue
                 Monitor.Wait(_gate);
             ObjectDisposedException.ThrowIf(_isClosed, this);
             _waiting.Add(entry);
-            if (_waiting.Count is 1 or Most || (entry.IsAwaited && !_isAwaited))
+            if (_isIdle || _waiting.Count == Most || (entry.IsAwaited && !_isAwaited))
                 Monitor.PulseAll(_gate);
+            _isIdle = false;
             _isAwaited |= entry.IsAwaited;
         }
     }
@@ -39,13 +41,16 @@ internal sealed class JournalQueue
     {
         lock (_gate)
         {
-            while (_waiting.Count == 0 && !_isClosed)
-                Monitor.Wait(_gate);
-            var since = Environment.TickCount64;
-            while (
-                !_isAwaited && !_isClosed && _waiting.Count < Most && LingerMilliseconds - (int)(Environment.TickCount64 - since) is > 0 and var left
-            )
-                Monitor.Wait(_gate, left);
+            // Right behind a write the next lines are likely: they need not wake the writer to make it wait.
+            Linger();
+            if (_waiting.Count == 0)
+            {
+                _isIdle = true;
+                while (_waiting.Count == 0 && !_isClosed)
+                    Monitor.Wait(_gate);
+                Linger();
+            }
+
             if (_waiting.Count == 0)
                 return null;
             if (_waiting.Count == Most)
@@ -63,5 +68,12 @@ internal sealed class JournalQueue
             _isClosed = true;
             Monitor.PulseAll(_gate);
         }
+    }
+
+    private void Linger()
+    {
+        var since = Environment.TickCount64;
+        while (!_isAwaited && !_isClosed && _waiting.Count < Most && LingerMilliseconds - (int)(Environment.TickCount64 - since) is > 0 and var left)
+            Monitor.Wait(_gate, left);
     }
 }
