@@ -52,35 +52,30 @@ internal static class CommitStatements
         DELETE FROM idempotency_keys k USING {0} WHERE k.tenant_id = m.tenant_id AND k.key = m.key AND k.created_at < {1}
         """;
 
-    // IS NOT DISTINCT FROM, because no index serves it: by "=" a plan made while the table was empty took an index that starts with the tenant, and
-    // read all of the tenant's sessions for every append until the statistics came.
-    private const string Changed = """
-        won AS (
-            UPDATE execution_sessions s SET {2}
-            FROM {0}
-            WHERE s.session_id = u.session_id AND s.last_event_seq = u.expected_seq AND s.tenant_id IS NOT DISTINCT FROM u.tenant_id {1}
-            RETURNING s.session_id, s.tenant_id
-        )
+    private const string Asked = "asked AS (SELECT * FROM {0} WHERE true {1})";
+
+    // Plans are made once, often while the table is empty, and then take all of its rows for as good as a few. ANY keeps them to those of the batch;
+    // IS NOT DISTINCT FROM, which no index serves, keeps them from indexes that start with the tenant.
+    private const string Fence = """
+        s.session_id = ANY (ARRAY(SELECT session_id FROM asked)) AND s.session_id = u.session_id AND s.last_event_seq = u.expected_seq
+            AND s.tenant_id IS NOT DISTINCT FROM u.tenant_id RETURNING s.session_id, s.tenant_id, s.head_hash
         """;
 
-    private const string MovedHeads = """
-        heads AS (SELECT * FROM {0} WHERE true {1}),
-        moved AS (
+    private const string Changed = Asked + ", won AS (UPDATE execution_sessions s SET {2} FROM asked u WHERE " + Fence + ")";
+
+    private const string MovedHeads = $"""
+        {Asked}, moved AS (
             UPDATE session_heads s SET last_event_seq = u.last_event_seq, head_hash = coalesce(u.head_hash, s.head_hash), current_step = u.current_step,
                 updated_at = u.updated_at, deadline_at = u.deadline_at
-            FROM heads u WHERE u.live AND s.session_id = u.session_id AND s.last_event_seq = u.expected_seq AND s.tenant_id = u.tenant_id
-            RETURNING s.session_id, s.tenant_id, s.head_hash
+            FROM asked u WHERE u.live AND {Fence}
         )
         """;
 
     private const string NoEndedHeads = ", won AS (SELECT * FROM moved)";
 
-    private const string EndedHeads = """
-        , ended AS (
-            DELETE FROM session_heads s
-            USING heads u WHERE NOT u.live AND s.session_id = u.session_id AND s.last_event_seq = u.expected_seq AND s.tenant_id = u.tenant_id
-            RETURNING s.session_id, s.tenant_id, s.head_hash
-        ), won AS (SELECT * FROM moved UNION ALL SELECT * FROM ended)
+    private const string EndedHeads = $"""
+        , ended AS (DELETE FROM session_heads s USING asked u WHERE NOT u.live AND {Fence})
+        , won AS (SELECT * FROM moved UNION ALL SELECT * FROM ended)
         """;
 
     private const string ChangedBehindHeads = """

@@ -1,7 +1,8 @@
 -- From format level 6 on a commit writes less (docs/adr/0034). Nothing here is used before every host knows it.
 
 -- The fence of a session that lives, and what else changes with each of its commits. Meanwhile its row in execution_sessions has last_event_seq 0,
--- which no append expects: a host that fences by that row cannot write. At the end these values move there, and the head goes.
+-- which no append expects: a host that fences by that row cannot write. At the end these values move there, and the head goes. Vacuum leaves the
+-- emptied pages: to cut them off it would lock the table against commits.
 CREATE TABLE session_heads (
     session_id bigint PRIMARY KEY,
     tenant_id text NOT NULL,
@@ -10,7 +11,7 @@ CREATE TABLE session_heads (
     current_step integer,
     updated_at timestamptz NOT NULL,
     deadline_at timestamptz
-) WITH (fillfactor = 30);
+) WITH (fillfactor = 30, vacuum_truncate = off);
 
 GRANT SELECT, INSERT, UPDATE, DELETE ON session_heads TO cavra_writer;
 GRANT SELECT ON session_heads TO cavra_app;

@@ -1,0 +1,35 @@
+using System.Text.RegularExpressions;
+using Cavra.Actors.Storage.Connections;
+using Cavra.Actors.Storage.Journal;
+using Cavra.Actors.Testing.Postgres;
+using Npgsql;
+
+namespace Cavra.Actors.Storage.Tests.Journal;
+
+/// <summary>The plan of a commit is made once, often while its tables are empty, and is still in use when ten thousand sessions live.</summary>
+public sealed partial class CommitPlanTests
+{
+    [Theory]
+    [InlineData((int)(CommitParts.Heads | CommitParts.Steps))]
+    [InlineData((int)(CommitParts.Heads | CommitParts.Changes | CommitParts.Ends | CommitParts.Steps))]
+    [InlineData((int)(CommitParts.Changes | CommitParts.Steps))]
+    public async Task PlanMadeForEmptyTables_ReadsOnlyTheRowsOfItsSessions(int parts)
+    {
+        await using var database = await TestDatabase.CreateAsync();
+        await database.ExecuteAsync("VACUUM ANALYZE session_heads, execution_sessions, execution_steps");
+        await using var connections = new StorageConnections(_ => (database.OwnerConnectionString, true), new());
+        await using var connection = await connections.OpenAppendAsync(default);
+        var statement = CommitStatements.For((CommitParts)parts);
+        var nulls = string.Join(", ", Enumerable.Repeat("NULL", statement.Count(c => c == '$')));
+        await using var explain = new NpgsqlCommand($"PREPARE p AS {statement}; EXPLAIN (FORMAT YAML) EXECUTE p({nulls})", connection);
+
+        var plan = (string)(await explain.ExecuteScalarAsync())!;
+
+        var scans = plan.Split("Node Type: ").Where(node => Scan().IsMatch(node)).ToList();
+        scans.ShouldNotBeEmpty();
+        scans.ShouldAllBe(scan => scan.Contains("Index Cond: \"(session_id = ") || scan.Contains("Index Cond: \"((session_id = "), plan);
+    }
+
+    [GeneratedRegex("^\"(Seq|Index|Index Only|Bitmap Index) Scan\"", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex Scan();
+}
