@@ -33,7 +33,7 @@ internal sealed class AtRest : IScenario
         await BenchInstallation.Put(installation, "rb-bench-noop", BenchInstallation.NoopRunbook);
         await SessionStarter.AwaitEnd(
             installation, await SessionStarter.Start(installation, "rb-bench-noop", cancellationToken: cancellationToken), cancellationToken);
-        // What runs every few seconds is optimized after thirty times.
+        // What runs once a minute has run by then, and memory was given back.
         await Task.Delay(context.Duration * ToSettle, cancellationToken);
         var before = CpuTime.Of(installation);
         await Task.Delay(context.Duration * ToMeasure, cancellationToken);
