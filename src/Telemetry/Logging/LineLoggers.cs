@@ -42,7 +42,7 @@ public sealed class LineLoggers(string? level, IReadOnlyList<LineSink> sinks, st
     {
         if (IsNoise?.Invoke(message) == true) return;
         // Of a value that the record and what it is part of both give, the record's own counts.
-        var line = JsonLines.Begin(logLevel, message);
+        var line = JsonLines.Begin(logLevel, WithNulls(state) ?? message);
         line.AddAll(state);
         line.Add("event_id", id.Id);
         line.Add("category", category);
@@ -54,6 +54,16 @@ public sealed class LineLoggers(string? level, IReadOnlyList<LineSink> sinks, st
     private void Write(ReadOnlySpan<byte> line)
     {
         for (var at = 0; at < sinks.Count; at++) sinks[at].Add(line);
+    }
+
+    /// <summary>The message of a record with a null among its values, for which generated formatters leave a gap; null for others.</summary>
+    private static string? WithNulls<TState>(TState state)
+    {
+        if (state is not IReadOnlyList<KeyValuePair<string, object?>> values
+            || values is not [.., { Key: "{OriginalFormat}", Value: string template }] || values.All(v => v.Value is not null))
+            return null;
+        return string.Concat(template.Split('{', '}').Select((part, at) => at % 2 == 0 ? part
+            : Convert.ToString(values.FirstOrDefault(v => v.Key == part.Split(':')[0]).Value ?? "null", CultureInfo.InvariantCulture)));
     }
 
     private sealed class Logger(LineLoggers loggers, string category, LogLevel least) : ILogger

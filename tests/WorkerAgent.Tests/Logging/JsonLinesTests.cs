@@ -59,6 +59,15 @@ public sealed partial class JsonLinesTests : IDisposable
     }
 
     [Fact]
+    public void Null_IsAWordInTheMessage()
+    {
+        var file = Path.Combine(_folder, "worker.log");
+        using (var logs = WorkerLogs.Open("worker-1", file, null))
+            LogLibrary(logs.CreateLogger("Sample"), "{Level}", null, "none", 7);
+        JsonNode.Parse(File.ReadAllLines(file).ShouldHaveSingleItem())!["message"]!.ToString().ShouldBe("Sending {Level} at null after none in 7");
+    }
+
+    [Fact]
     public void Levels_OfLibrariesBeginAtWarnings_UnlessMoreIsAskedFor()
     {
         using var usual = WorkerLogs.Open("worker-1", Path.Combine(_folder, "usual.log"), null);
@@ -97,7 +106,7 @@ public sealed partial class JsonLinesTests : IDisposable
     private static partial void LogSample(ILogger logger, long sessionId, string text, Exception error);
 
     [LoggerMessage(3, LogLevel.Warning, "Sending {Message} at {Level} after {Exception} in {SessionId}")]
-    private static partial void LogLibrary(ILogger logger, string message, string level, string exception, long sessionId);
+    private static partial void LogLibrary(ILogger logger, string message, string? level, string exception, long sessionId);
 
     [LoggerMessage(2, LogLevel.Information, "ended: {Reason}")]
     private static partial void LogEnd(ILogger logger, StepReason reason);
