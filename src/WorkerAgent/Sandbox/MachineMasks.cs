@@ -1,3 +1,6 @@
+using System.ComponentModel;
+using Cavra.Actors.WorkerAgent.Sandbox.Native;
+
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
 /// <summary>
@@ -6,6 +9,8 @@ namespace Cavra.Actors.WorkerAgent.Sandbox;
 /// </summary>
 internal sealed class MachineMasks(IReadOnlyList<string> privatePaths, bool isRoot)
 {
+    private const int NoSuchFile = 2;
+
     private static readonly string[] KeyFolders =
     [
         ".ssh",
@@ -49,10 +54,26 @@ internal sealed class MachineMasks(IReadOnlyList<string> privatePaths, bool isRo
         var home = Environment.GetEnvironmentVariable("HOME");
         var keys = isRoot || home is not ['/', ..] ? [] : KeyFolders.Select(name => Path.Combine(home, name));
         // What the step's user cannot walk to needs no cover, and could not get one.
-        var all = privatePaths.Concat(keys).Select(Path.TrimEndingDirectorySeparator).Where(path => Path.Exists(path) && Above(path).All(CanPass))
+        var all = privatePaths.Concat(keys).Select(Real).OfType<string>().Where(path => Above(path).All(CanPass))
             .Select(Covered).Except(Replaced, StringComparer.Ordinal).ToList();
         // What lies in a hidden folder is hidden with it.
         return all.Where(path => !Above(path).Any(folder => all.Contains(folder) || Replaced.Contains(folder)));
+    }
+
+    /// <summary>Where a path leads: a link in a folder that no step sees may name one that it does. Null when nothing is there.</summary>
+    private static string? Real(string path)
+    {
+        if (!Directory.Exists(path) && !File.Exists(path))
+            return null;
+        try
+        {
+            using var opened = FileFacts.Open(path, noLinks: false);
+            return new FileInfo($"/proc/self/fd/{opened.DangerousGetHandle()}").LinkTarget;
+        }
+        catch (Win32Exception error) when (error.NativeErrorCode == NoSuchFile)
+        {
+            return null;
+        }
     }
 
     /// <summary>Since 0.12 bubblewrap mounts nothing below a folder that its user may pass and not list: that folder is covered instead.</summary>

@@ -60,6 +60,27 @@ public sealed class HostViewTests(SandboxFixture sandbox) : IClassFixture<Sandbo
         }
     }
 
+    [RootFact("only root makes a folder beside the machine's own")]
+    public async Task HostView_PrivateFolderNamedByALinkBelowTmp_IsHiddenWhereItLies()
+    {
+        var data = Directory.CreateDirectory($"/var/lib/cavra-test-{Guid.NewGuid():N}").FullName;
+        try
+        {
+            await File.WriteAllTextAsync(Path.Combine(data, "key"), "secret");
+            var link = Directory.CreateSymbolicLink($"/tmp/{Path.GetFileName(data)}", data).FullName;
+            var launcher = new SandboxLauncher(sandbox.Launcher.Program, sandbox.NewWorkFolder(), null, sandbox.Launcher.User, [link]);
+
+            var ran = await SandboxFixture.Run(launcher, Request($"cat {data}/key || echo hidden"));
+
+            ran.Output.ShouldBe("hidden\n", ran.Error);
+        }
+        finally
+        {
+            File.Delete($"/tmp/{Path.GetFileName(data)}");
+            Directory.Delete(data, recursive: true);
+        }
+    }
+
     [Fact]
     public async Task HostView_GivesTheStepItsOwnFolder() =>
         (await Run("pwd; echo kept > here && cat $HOME/here")).Output.ShouldBe("/run/cavra/work\nkept\n");
