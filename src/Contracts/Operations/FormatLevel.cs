@@ -26,8 +26,11 @@ public static class FormatLevel
     /// <summary>A run that lives is fenced by a narrow row of its own, and the events of a commit share a row.</summary>
     public const int Sixth = 6;
 
+    /// <summary>Steps and events carry the additional data that the read-only, approval and rollback checks need.</summary>
+    public const int Seventh = 7;
+
     /// <summary>The newest that this release knows.</summary>
-    public const int Newest = Sixth;
+    public const int Newest = Seventh;
 
     /// <summary>The label by which a worker says its newest: every release takes labels.</summary>
     public const string Label = "format";
