@@ -3,7 +3,7 @@ using Cavra.Actors.Deploy.Packages;
 
 namespace Cavra.Actors.Deploy;
 
-/// <summary>The program that reads the chart: one on the PATH, or the one that <c>./cavra test</c> has installed.</summary>
+/// <summary>The program that reads the chart: one on the PATH, or the one that <c>./cavra test --slow</c> has installed.</summary>
 internal sealed class Helm(string folder)
 {
     private static readonly string Own = Path.Combine(DeployFiles.Repository, "artifacts/helm/bin");

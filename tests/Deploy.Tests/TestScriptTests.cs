@@ -2,49 +2,110 @@ using Cavra.Actors.Deploy.Packages;
 
 namespace Cavra.Actors.Deploy;
 
-/// <summary>The script behind <c>./cavra test</c>, with a stand-in for a project's tests.</summary>
-public sealed class TestScriptTests
+/// <summary>The script behind <c>./cavra test</c>, with a stand-in for a project's test runner.</summary>
+public sealed class TestScriptTests : IDisposable
 {
-    /// <summary>Names the test that hangs, as the real program does, and ends only when it is told to.</summary>
-    private const string Hangs = """
+    /// <summary>Logs each call, and defines <c>report OUTCOME [ERRORS]</c>, which writes the result of one test as the real runner does.</summary>
+    private const string StandInPrelude = """
         #!/bin/sh
-        echo "[D::Some.Tests] [Long Running Test] 'Some.Tests.Hangs', Elapsed: 00:08:00"
-        exec tail -f /dev/null
+        echo "$*" >>"$CAVRA_HOME/calls"
+        first() { [ "$(wc -l <"$CAVRA_HOME/calls")" -eq 1 ]; }
+        while [ "$1" != -result-trx ]; do shift; done
+        trx=$2
+        report() {
+          echo "<Results><UnitTestResult testName=\"Some.Test\" outcome=\"$1\" /></Results>" >"$trx"
+          echo "Total: 1, Errors: ${2:-0}, Failed: 0"
+          [ "$1" = Passed ]
+        }
+
         """;
+
+    private const string FailsOnce = "if first; then report Failed; else report Passed; fi";
+
+    private readonly string _home = Directory.CreateTempSubdirectory("cavra-test-script-").FullName;
+
+    private string[] Calls => File.ReadAllLines(Path.Combine(_home, "calls"));
+
+    public void Dispose() => Directory.Delete(_home, recursive: true);
 
     [Fact]
     public async Task TestThatHangs_IsEndedAndNamed_AndCountsAsBroken()
     {
-        var home = Directory.CreateTempSubdirectory("cavra-test-script-").FullName;
-        try
-        {
-            var project = Directory.CreateDirectory(Path.Combine(home, "tests", "Some.Tests")).FullName;
-            await File.WriteAllTextAsync(Path.Combine(project, "Some.Tests.csproj"), "<Project />");
-            await File.WriteAllTextAsync(Path.Combine(project, "SomeTests.cs"), "");
-            Directory.CreateDirectory(Path.Combine(home, "Some.Tests", "release"));
-            var dotnet = Path.Combine(home, "dotnet");
-            await File.WriteAllTextAsync(dotnet, Hangs);
-            File.SetUnixFileMode(dotnet, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-            var shell = new Shell(home)
-            {
-                Variables =
-                {
-                    ["CAVRA_HOME"] = home,
-                    ["CAVRA_BIN"] = home,
-                    ["CAVRA_DOTNET"] = dotnet,
-                    ["CAVRA_TEST_TRIES"] = "1",
-                },
-            };
+        var (code, output) = await RunAsync(
+            "",
+            """
+            echo "[D::Some.Tests] [Long Running Test] 'Some.Tests.Hangs', Elapsed: 00:08:00"
+            exec tail -f /dev/null
+            """
+        );
 
-            var (code, output) = await shell.Run(Path.Combine(DeployFiles.Repository, ".ci/test"));
+        code.ShouldBe(1, output);
+        output.ShouldContain("BROKEN: exit code 143");
+        output.ShouldContain("Some.Tests.Hangs");
+    }
 
-            code.ShouldBe(1, output);
-            output.ShouldContain("BROKEN: exit code 143");
-            output.ShouldContain("Some.Tests.Hangs");
-        }
-        finally
-        {
-            Directory.Delete(home, recursive: true);
-        }
+    [Fact]
+    public async Task FastTier_FailedTest_IsNotRetried()
+    {
+        var (code, output) = await RunAsync("", FailsOnce);
+
+        code.ShouldBe(1, output);
+        output.ShouldEndWith("0 passed, 1 failed, 0 skipped\n");
+        Calls.Length.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task SlowTier_TestPassesOnRetry_IsListedAsUnsteady()
+    {
+        var (code, output) = await RunAsync("--slow", FailsOnce);
+
+        code.ShouldBe(0, output);
+        output.ShouldContain("UNSTEADY Some.Test");
+    }
+
+    [Theory]
+    [InlineData("if first; then exit 134; else report Passed; fi")]
+    [InlineData("if first; then report Passed; exit 134; else report Passed; fi")]
+    [InlineData("if first; then report Failed; exit 134; else report Passed; fi")]
+    [InlineData("if first; then report Failed 1; else report Passed; fi")]
+    public async Task SlowTier_CrashedProject_FailsTheRunWithoutRetry(string runner)
+    {
+        var (code, output) = await RunAsync("--slow", runner);
+
+        code.ShouldBe(1, output);
+        Calls.Length.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task All_RunsBothTiers_AndAddsTheirCounts()
+    {
+        var (code, output) = await RunAsync("--all", "report Passed");
+
+        code.ShouldBe(0, output);
+        output.ShouldEndWith("2 passed, 0 failed, 0 skipped\n");
+        Calls.Select(call => call.Split(' ')[^1]).ShouldBe(["Tier!=Slow|Tier=Fast", "Tier=Slow&Tier!=Fast"]);
+    }
+
+    [Fact]
+    public async Task UnknownOption_IsRefused()
+    {
+        var (code, output) = await RunAsync("--slwo", "report Passed");
+
+        code.ShouldBe(2, output);
+        output.ShouldContain("unexpected argument '--slwo'");
+    }
+
+    private async Task<(int Code, string Output)> RunAsync(string arguments, string runner)
+    {
+        var project = Directory.CreateDirectory(Path.Combine(_home, "tests", "Some.Tests")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(project, "Some.Tests.csproj"), "<Project />");
+        Directory.CreateDirectory(Path.Combine(_home, "Some.Tests", "release"));
+        var scripts = Directory.CreateDirectory(Path.Combine(_home, ".ci")).FullName;
+        File.Copy(Path.Combine(DeployFiles.Repository, ".ci/trx.awk"), Path.Combine(scripts, "trx.awk"));
+        var dotnet = Path.Combine(_home, "dotnet");
+        await File.WriteAllTextAsync(dotnet, StandInPrelude + runner);
+        File.SetUnixFileMode(dotnet, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        var shell = new Shell(_home) { Variables = { ["CAVRA_HOME"] = _home, ["CAVRA_BIN"] = _home, ["CAVRA_DOTNET"] = dotnet } };
+        return await shell.Run($"'{Path.Combine(DeployFiles.Repository, ".ci/test")}' {arguments}");
     }
 }

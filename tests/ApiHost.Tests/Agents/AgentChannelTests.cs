@@ -6,6 +6,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 namespace Cavra.Actors.ApiHost.Tests.Agents;
 
 [Collection(ApiCollection.Name)]
+[Trait("Tier", "Slow")]
 public sealed class AgentChannelTests(ApiFixture fixture)
 {
     [Fact]

@@ -5,6 +5,7 @@ namespace Cavra.Actors.ApiHost.Tests.Agents;
 
 /// <summary>The agent channel by requests that wait, against the same host and the same hazards as the WebSocket.</summary>
 [Collection(ApiCollection.Name)]
+[Trait("Tier", "Slow")]
 public sealed class PolledChannelTests(ApiFixture fixture)
 {
     [Fact]

@@ -9,6 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cavra.Actors.ApiHost.Tests.Agents;
 
 /// <summary>Certificates that are renewed in place while host and worker run, as cert-manager does it.</summary>
+[Trait("Tier", "Slow")]
 public sealed class RenewedCertificateTests : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-renewed-").FullName;

@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cavra.Actors.ApiHost.Tests.Credentials;
 
 /// <summary>What earlier releases kept in a data directory (<c>tests/Stored</c>) is every host's after the first start.</summary>
+[Trait("Tier", "Slow")]
 public sealed class FormerSecretsTests : IDisposable
 {
     private const string Row = """

@@ -12,6 +12,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cavra.Actors.ApiHost.Tests.Credentials;
 
 /// <summary>Two hosts of earlier releases, each with an evidence key and a worker CA of its own (<c>tests/Stored</c>), in one installation.</summary>
+[Trait("Tier", "Slow")]
 public sealed class SharedKeysTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-keys-").FullName;

@@ -9,6 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cavra.Actors.ApiHost.Tests.Credentials;
 
 /// <summary>Hosts of one installation, each with a data directory of its own (docs/guides/cluster.md).</summary>
+[Trait("Tier", "Slow")]
 public sealed class SharedSecretsTests : IDisposable
 {
     private const string Secret = "planted-value-0815";

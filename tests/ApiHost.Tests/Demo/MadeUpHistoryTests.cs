@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 namespace Cavra.Actors.ApiHost.Tests.Demo;
 
 /// <summary>A history that never was reads like a real one, is the same each time, and can be taken away.</summary>
+[Trait("Tier", "Slow")]
 public sealed class MadeUpHistoryTests
 {
     private const string History = "/api/v1/demo/history";

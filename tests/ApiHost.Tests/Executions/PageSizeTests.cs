@@ -4,6 +4,7 @@ namespace Cavra.Actors.ApiHost.Tests.Executions;
 
 /// <summary>The console asks for its lists every few seconds: they stay small, however many hosts the runs have.</summary>
 [Collection(ApiCollection.Name)]
+[Trait("Tier", "Slow")]
 public sealed class PageSizeTests(ApiFixture fixture)
 {
     private const int Hosts = 200;

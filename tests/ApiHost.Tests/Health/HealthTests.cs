@@ -9,6 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cavra.Actors.ApiHost.Tests.Health;
 
 [Collection(ApiCollection.Name)]
+[Trait("Tier", "Slow")]
 public sealed class HealthTests(ApiFixture fixture)
 {
     private readonly ApiClient _anybody = fixture.Host.Client(null);

@@ -8,6 +8,7 @@ using Microsoft.Extensions.Configuration;
 namespace Cavra.Actors.ApiHost.Tests.Hosting;
 
 /// <summary>A host with the role <c>worker</c> beside a host that has the grains.</summary>
+[Trait("Tier", "Slow")]
 public sealed class ClusterWorkerTests
 {
     private static readonly TimeSpan Bound = TimeSpan.FromMinutes(2);

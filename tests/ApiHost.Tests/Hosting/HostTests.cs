@@ -9,6 +9,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cavra.Actors.ApiHost.Tests.Hosting;
 
+[Trait("Tier", "Slow")]
 public sealed class HostTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using Npgsql;
 namespace Cavra.Actors.ApiHost.Tests.Hosting;
 
 /// <summary>A host of this release beside hosts and workers of release 6e0db432, which say no format level.</summary>
+[Trait("Tier", "Slow")]
 public sealed class MixedClusterTests
 {
     private const string Told = """

@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Hosting;
 
+[Trait("Tier", "Slow")]
 public sealed class OutageTests
 {
     [Fact]

@@ -8,6 +8,7 @@ using Cavra.Actors.Testing.Postgres;
 namespace Cavra.Actors.ApiHost.Tests.Hosting;
 
 /// <summary>A host as a server runs it: a database and an issuer of its owner's.</summary>
+[Trait("Tier", "Slow")]
 public sealed class OwnDatabaseTests
 {
     [Fact]

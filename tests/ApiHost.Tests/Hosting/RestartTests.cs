@@ -2,6 +2,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Hosting;
 
+[Trait("Tier", "Slow")]
 public sealed class RestartTests
 {
     /// <summary>A session that wakes gives its worker so many seconds to come back; none may pass before the worker can.</summary>

@@ -4,6 +4,7 @@ using Cavra.Actors.Testing.Documents;
 namespace Cavra.Actors.ApiHost.Tests.Hosting;
 
 /// <summary>This release on a database of an earlier one, with a run that waits for an approval.</summary>
+[Trait("Tier", "Slow")]
 public sealed class UpgradeTests
 {
     /// <summary>What approvals of still older releases lack.</summary>

@@ -6,6 +6,7 @@ using Cavra.Actors.Testing;
 namespace Cavra.Actors.ApiHost.Tests.Http;
 
 /// <summary>The API as people reach it in production: a proxy ends TLS before it.</summary>
+[Trait("Tier", "Slow")]
 public sealed class BehindProxyTests(BehindProxyTests.ProxiedHost given) : IClassFixture<BehindProxyTests.ProxiedHost>
 {
     private readonly TestHost _host = given.Host;

@@ -10,6 +10,7 @@ using ModelContextProtocol.Protocol;
 namespace Cavra.Actors.ApiHost.Tests.Mcp;
 
 /// <summary>People sign their AI agent in at the organisation's issuer, with the protocol's own client; what comes of it names both.</summary>
+[Trait("Tier", "Slow")]
 public sealed class AgentSignInTests : IAsyncLifetime
 {
     private const string Client = "claude-code";

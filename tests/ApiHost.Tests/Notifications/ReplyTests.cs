@@ -5,6 +5,7 @@ using Cavra.Actors.Testing.Receivers;
 namespace Cavra.Actors.ApiHost.Tests.Notifications;
 
 /// <summary>An issue's webhook starts a run, and the issue is told what becomes of it.</summary>
+[Trait("Tier", "Slow")]
 public sealed class ReplyTests
 {
     private const string Issue = "10002";

@@ -6,6 +6,7 @@ namespace Cavra.Actors.ApiHost.Tests.Observability;
 
 /// <summary>A label that no series has, or a value that it never takes, makes a panel that is always empty and an alert that never fires.</summary>
 [Collection(ApiCollection.Name)]
+[Trait("Tier", "Slow")]
 public sealed partial class LabelTests(ApiFixture fixture)
 {
     // Prometheus' own, the rules' own, and the histograms'.

@@ -12,6 +12,7 @@ namespace Cavra.Actors.ApiHost.Tests.Observability;
 
 /// <summary>The metrics on <c>/metrics</c>, as promtool and a real Prometheus see it.</summary>
 [Collection(ApiCollection.Name)]
+[Trait("Tier", "Slow")]
 public sealed class MetricsTests(ApiFixture fixture)
 {
     [Fact]

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Cavra.Actors.ApiHost.Tests.Observability;
 
-/// <summary>The real promtool and Prometheus (Debian's package; <c>./cavra test</c> installs it).</summary>
+/// <summary>The real promtool and Prometheus (Debian's package; <c>./cavra test --slow</c> installs it).</summary>
 internal static class Prometheus
 {
     /// <summary>Runs promtool; empty when all is well, else what it says.</summary>

@@ -9,6 +9,7 @@ namespace Cavra.Actors.ApiHost.Tests.Observability;
 /// has.
 /// </summary>
 [Collection(ApiCollection.Name)]
+[Trait("Tier", "Slow")]
 public sealed partial class RulesTests(ApiFixture fixture)
 {
     private static readonly string Alerts = File.ReadAllText(Path.Combine(Query.Rules, "alerts.rules.yaml"));

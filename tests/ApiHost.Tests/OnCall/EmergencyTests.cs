@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 namespace Cavra.Actors.ApiHost.Tests.OnCall;
 
 /// <summary>One person at night: the change runs at once, others are told, and an auditor reviews it.</summary>
+[Trait("Tier", "Slow")]
 public sealed class EmergencyTests(EmergencyTests.Installation shared) : IClassFixture<EmergencyTests.Installation>, IAsyncLifetime
 {
     private const string Policy = """

@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cavra.Actors.ApiHost.Tests.OnCall;
 
 /// <summary>Whoever is on call by PagerDuty decides, also while PagerDuty is silent.</summary>
+[Trait("Tier", "Slow")]
 public sealed class OnCallTests : IAsyncLifetime
 {
     private const string Policy = """

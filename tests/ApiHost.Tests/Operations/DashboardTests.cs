@@ -10,6 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cavra.Actors.ApiHost.Tests.Operations;
 
 /// <summary>The Orleans dashboard: administrators only, by token or by the cookie that stands for it.</summary>
+[Trait("Tier", "Slow")]
 public sealed class DashboardTests
 {
     [Fact]

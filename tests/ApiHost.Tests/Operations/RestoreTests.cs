@@ -9,6 +9,7 @@ namespace Cavra.Actors.ApiHost.Tests.Operations;
 /// docs/guides/operations.md, "Back up" and "Restore", with a database of one's own: pg_dump while it runs, pg_restore into another.
 /// </summary>
 [Collection(ApiCollection.Name)]
+[Trait("Tier", "Slow")]
 public sealed class RestoreTests(ApiFixture fixture)
 {
     [Fact]

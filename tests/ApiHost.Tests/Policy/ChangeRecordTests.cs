@@ -4,6 +4,7 @@ using Cavra.Actors.Testing.Receivers;
 namespace Cavra.Actors.ApiHost.Tests.Policy;
 
 /// <summary>A run starts for an approved change in its window, and its result stands under the change.</summary>
+[Trait("Tier", "Slow")]
 public sealed class ChangeRecordTests(ChangeRecordTests.Installation shared) : IClassFixture<ChangeRecordTests.Installation>
 {
     private const string Id = "0123456789abcdef0123456789abcdef";

@@ -5,6 +5,7 @@ namespace Cavra.Actors.ApiHost.Tests.Policy;
 
 /// <summary>An OPA judges beside the built-in evaluator; the stricter decision counts, and no clear answer is a denial.</summary>
 [Collection(ApiCollection.Name)]
+[Trait("Tier", "Slow")]
 public sealed class OpaTests(OpaHost given) : IClassFixture<OpaHost>, IAsyncLifetime
 {
     private static int tenants;

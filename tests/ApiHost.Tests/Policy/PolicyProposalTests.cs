@@ -5,6 +5,7 @@ namespace Cavra.Actors.ApiHost.Tests.Policy;
 
 /// <summary>Two admins change a tenant's policy; until then, and for everybody else, nothing changes.</summary>
 [Collection(ApiCollection.Name)]
+[Trait("Tier", "Slow")]
 public sealed class PolicyProposalTests(ApiFixture fixture)
 {
     private const string Path = "/api/v1/policy/proposals";

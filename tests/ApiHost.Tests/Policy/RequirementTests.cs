@@ -4,6 +4,7 @@ namespace Cavra.Actors.ApiHost.Tests.Policy;
 
 /// <summary>What an organisation requires of changes holds for every way to a run, and people are told how to go on.</summary>
 [Collection(ApiCollection.Name)]
+[Trait("Tier", "Slow")]
 public sealed class RequirementTests : IAsyncLifetime
 {
     private const string Data = """

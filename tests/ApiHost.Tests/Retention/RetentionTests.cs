@@ -11,6 +11,7 @@ using ObjectStore = Cavra.Actors.ApiHost.Tests.Support.ObjectStore;
 namespace Cavra.Actors.ApiHost.Tests.Retention;
 
 /// <summary>Old runs on a host with a real database: archived, cut, held (docs/guides/retention.md).</summary>
+[Trait("Tier", "Slow")]
 public sealed class RetentionTests(RetentionTests.UsualHost usual) : IClassFixture<RetentionTests.UsualHost>, IDisposable
 {
     private const string Path = "/api/v1/executions";

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Hosting;
 namespace Cavra.Actors.ApiHost.Tests.Runbooks;
 
 /// <summary>The sample runbooks of a development installation, over several starts.</summary>
+[Trait("Tier", "Slow")]
 public sealed class SampleRunbookTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using Cavra.Actors.Testing.Postgres;
 
 namespace Cavra.Actors.ApiHost.Tests.Schedules;
 
+[Trait("Tier", "Slow")]
 public sealed class LostReminderTests
 {
     private const string Nightly = "/api/v1/schedules/nightly";

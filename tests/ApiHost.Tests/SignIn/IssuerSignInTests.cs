@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.WebUtilities;
 namespace Cavra.Actors.ApiHost.Tests.SignIn;
 
 /// <summary>People sign in at an issuer of the installation's own, as a browser goes there and back.</summary>
+[Trait("Tier", "Slow")]
 public sealed class IssuerSignInTests(IssuerSignInTests.UsualHost usual) : IClassFixture<IssuerSignInTests.UsualHost>, IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-issuer-").FullName;

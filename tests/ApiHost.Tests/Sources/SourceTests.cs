@@ -4,6 +4,7 @@ using Cavra.Actors.Testing.Git;
 namespace Cavra.Actors.ApiHost.Tests.Sources;
 
 /// <summary>Runbooks that follow a real repository, over HTTPS and SSH.</summary>
+[Trait("Tier", "Slow")]
 public sealed class SourceTests(SourceFixture fixture) : IClassFixture<SourceFixture>, IAsyncLifetime
 {
     private const string Path = "/api/v1/sources/ops";

@@ -7,6 +7,7 @@ using Cavra.Actors.Testing.Ssh;
 
 namespace Cavra.Actors.Cli.Tests.Demo;
 
+[Trait("Tier", "Slow")]
 public sealed class DemoHostsTests
 {
     [SshHostsFact]

@@ -4,6 +4,7 @@ using Cavra.Actors.Testing.Ssh;
 namespace Cavra.Actors.Cli.Tests.Hosts;
 
 /// <summary><c>cavra host check</c> on a real host with the real sudo.</summary>
+[Trait("Tier", "Slow")]
 public sealed class HostCheckTests
 {
     private const string Plan = """

@@ -4,6 +4,7 @@ using Cavra.Actors.Cli.Up;
 namespace Cavra.Actors.Cli.Tests.Up;
 
 /// <summary>The program as it was installed, and as a checkout's script starts it.</summary>
+[Trait("Tier", "Slow")]
 public sealed class InstalledTests
 {
     [Fact]

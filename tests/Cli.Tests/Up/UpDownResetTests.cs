@@ -7,6 +7,7 @@ using Cavra.Actors.Installation;
 
 namespace Cavra.Actors.Cli.Tests.Up;
 
+[Trait("Tier", "Slow")]
 public sealed class UpDownResetTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using Cavra.Actors.Cli.Up;
 
 namespace Cavra.Actors.Cli.Tests.Up;
 
+[Trait("Tier", "Slow")]
 public sealed class WatchTests
 {
     private static readonly TimeSpan Generous = TimeSpan.FromSeconds(30);

@@ -52,7 +52,7 @@ public sealed class Chromium : IAsyncLifetime
             .SelectMany(folder => Names.Select((name, rank) => (Path: Path.Combine(folder, name), Rank: rank)))
             .Where(found => File.Exists(found.Path))
             .MinBy(found => found.Rank).Path
-        ?? throw new InvalidOperationException("there is no chromium on the PATH; ./cavra test installs it");
+        ?? throw new InvalidOperationException("there is no chromium on the PATH; ./cavra test --slow installs it");
 }
 
 /// <summary>Tests that need a browser and not the common installation. They run beside the others.</summary>

@@ -1,6 +1,7 @@
 namespace Cavra.Actors.ConsoleTests.Source;
 
 /// <summary>The console's logic, by its own tests. They need no installation, so they run while the others' one starts.</summary>
+[Trait("Tier", "Fast")]
 public sealed class LogicTests
 {
     [Fact]

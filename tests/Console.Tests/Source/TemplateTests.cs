@@ -3,6 +3,7 @@ using Cavra.Actors.Runbooks;
 namespace Cavra.Actors.ConsoleTests.Source;
 
 /// <summary>What the editor offers to begin with can be stored as it is.</summary>
+[Trait("Tier", "Fast")]
 public sealed class TemplateTests
 {
     public static TheoryData<string> Files { get; } =

@@ -4,6 +4,7 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Tests.Faults;
 
 #pragma warning disable CA2201 // What a library throws wrongly is what these are about.
+[Trait("Tier", "Slow")]
 public class DatabaseFaultTests
 {
     /// <summary>Seen when PostgreSQL was killed while an answer was read (F01): Npgsql's reader fails over its own lost connection.</summary>

@@ -7,6 +7,7 @@ using static Cavra.Actors.Storage.Tests.Journal.Samples;
 namespace Cavra.Actors.Storage.Tests.Faults;
 
 /// <summary>The connection breaks in the middle of a commit: nobody knows how it ended until the store has looked.</summary>
+[Trait("Tier", "Slow")]
 public sealed class LostAnswerTests(StorageFixture fixture) : IClassFixture<StorageFixture>, IAsyncLifetime
 {
     private CuttingProxy _proxy = null!;

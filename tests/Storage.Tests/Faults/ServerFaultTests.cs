@@ -10,6 +10,7 @@ using static Cavra.Actors.Storage.Tests.Journal.Samples;
 namespace Cavra.Actors.Storage.Tests.Faults;
 
 /// <summary>A server of one's own that is killed, stopped, or out of space.</summary>
+[Trait("Tier", "Slow")]
 public sealed class ServerFaultTests : IAsyncLifetime
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(120);

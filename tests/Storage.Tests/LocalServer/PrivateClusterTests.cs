@@ -8,6 +8,7 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Tests.LocalServer;
 
 /// <summary>A real server from the installed programs; as root it runs as another user.</summary>
+[Trait("Tier", "Slow")]
 public sealed class PrivateClusterTests : IAsyncLifetime
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(60);

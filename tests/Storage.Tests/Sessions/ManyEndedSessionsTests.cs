@@ -10,6 +10,7 @@ namespace Cavra.Actors.Storage.Tests.Sessions;
 /// A list costs the same however many sessions have ended: held by the pages that PostgreSQL touches, never by time. The filters look for what is
 /// oldest, or not there at all.
 /// </summary>
+[Trait("Tier", "Slow")]
 public sealed class ManyEndedSessionsTests(ManyEndedSessionsTests.History history) : IClassFixture<ManyEndedSessionsTests.History>
 {
     private const int Sessions = 40_000;

@@ -6,6 +6,7 @@ using static Cavra.Actors.Storage.Tests.Journal.Samples;
 namespace Cavra.Actors.Storage.Tests.Sessions;
 
 /// <summary>After a start every session that lived is read at the same moment.</summary>
+[Trait("Tier", "Slow")]
 public sealed class ManySessionsTests
 {
     [Fact]

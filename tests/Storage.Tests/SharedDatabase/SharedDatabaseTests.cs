@@ -6,6 +6,7 @@ using static Cavra.Actors.Storage.Tests.Journal.Samples;
 namespace Cavra.Actors.Storage.Tests.SharedDatabase;
 
 /// <summary>What stands between a host and its database, or works on it beside the host.</summary>
+[Trait("Tier", "Slow")]
 public sealed class SharedDatabaseTests : IAsyncLifetime
 {
     private TestDatabase _database = null!;

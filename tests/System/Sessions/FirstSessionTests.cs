@@ -6,6 +6,7 @@ namespace Cavra.Actors.SystemTests.Sessions;
 
 /// <summary>The main job on real processes: start, watch, approve, complete, and find it all again after a restart.</summary>
 [Collection(UsualCollection.Name)]
+[Trait("Tier", "Fast")]
 public sealed class FirstSessionTests(UsualInstallation usual)
 {
     private const string Runbook = """

@@ -10,6 +10,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.Credentials;
 /// <summary>
 /// A credential on a worker with real sandboxes (E09): fetched, shown to the step alone, renewed, revoked when its processes are gone.
 /// </summary>
+[Trait("Tier", "Slow")]
 public sealed class LeasedStepTests : AgentFixture
 {
     private const string Secret = "planted-value-4711";

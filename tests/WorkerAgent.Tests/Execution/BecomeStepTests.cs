@@ -8,6 +8,7 @@ using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
 /// <summary>Steps that become root or another account, on real hosts with the real sudo and doas.</summary>
+[Trait("Tier", "Slow")]
 public sealed class BecomeStepTests(SandboxFixture sandbox, BecomeStepTests.Machines machines)
     : IClassFixture<SandboxFixture>,
         IClassFixture<BecomeStepTests.Machines>

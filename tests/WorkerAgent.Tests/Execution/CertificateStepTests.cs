@@ -19,6 +19,7 @@ using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
 /// <summary>Steps that log in by a certificate, on hosts with the real sshd. What signs them here is the installation's own code.</summary>
+[Trait("Tier", "Slow")]
 public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStepTests.Machines machines)
     : IClassFixture<SandboxFixture>, IClassFixture<CertificateStepTests.Machines>
 {

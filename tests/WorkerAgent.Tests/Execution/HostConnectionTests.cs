@@ -9,6 +9,7 @@ using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
 /// <summary>One login serves the steps of one session, and nobody else.</summary>
+[Trait("Tier", "Slow")]
 public sealed class HostConnectionTests(SandboxFixture sandbox, HostConnectionTests.Machine machine)
     : IClassFixture<SandboxFixture>, IClassFixture<HostConnectionTests.Machine>
 {

@@ -6,6 +6,7 @@ using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
 /// <summary>Servers that take few logins at a time, as sshd does by default, on the way to hosts and at their end.</summary>
+[Trait("Tier", "Slow")]
 public sealed class JumpHostTests(SandboxFixture sandbox, JumpHostTests.Machines machines)
     : IClassFixture<SandboxFixture>, IClassFixture<JumpHostTests.Machines>
 {

@@ -12,6 +12,7 @@ using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
 /// <summary>Files that real steps leave: stored as a whole, or the step says why not.</summary>
+[Trait("Tier", "Slow")]
 public sealed class KeptFileTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
 {
     private readonly StandIn _orchestrator = new();

@@ -18,6 +18,7 @@ using Npgsql;
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
 /// <summary>Steps with <c>connector: sql</c>, <c>http</c> and <c>mcp</c>, in their sandboxes, against a real database and a real server.</summary>
+[Trait("Tier", "Slow")]
 public sealed class OwnProgramTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
 {
     private HttpContext? _connection;

@@ -8,6 +8,7 @@ using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
 /// <summary>Playbooks as they are, run by the real Ansible on real hosts.</summary>
+[Trait("Tier", "Slow")]
 public sealed class PlaybookStepTests(SandboxFixture sandbox, PlaybookStepTests.Machines machines)
     : IClassFixture<SandboxFixture>, IClassFixture<PlaybookStepTests.Machines>
 {

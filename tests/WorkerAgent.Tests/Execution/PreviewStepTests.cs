@@ -7,6 +7,7 @@ using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
 /// <summary>Right before a step its preview runs again: only where it shows what people saw does the step begin.</summary>
+[Trait("Tier", "Slow")]
 public sealed class PreviewStepTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
 {
     private const string Found = "steps.preview_1.effect";

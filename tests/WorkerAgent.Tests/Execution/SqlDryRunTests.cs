@@ -4,6 +4,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
 /// <summary>Statements that show what they would change, on a real PostgreSQL and a real MariaDB.</summary>
 [Collection(nameof(SqlSteps))]
+[Trait("Tier", "Slow")]
 public sealed class SqlDryRunTests(SqlSteps sql)
 {
     [Fact]

@@ -4,6 +4,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
 /// <summary>Steps with <c>connector: sql</c> that do not end well: what is said of them is what the server knows.</summary>
 [Collection(nameof(SqlSteps))]
+[Trait("Tier", "Slow")]
 public sealed class SqlOutcomeTests(SqlSteps sql)
 {
     private static readonly TimeSpan Short = TimeSpan.FromSeconds(5);

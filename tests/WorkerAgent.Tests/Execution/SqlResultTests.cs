@@ -4,6 +4,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
 /// <summary>What a step with <c>connector: sql</c> prints: results of every type, and what the server says beside them.</summary>
 [Collection(nameof(SqlSteps))]
+[Trait("Tier", "Slow")]
 public sealed class SqlResultTests(SqlSteps sql)
 {
     private const string Authority = "sslrootcert=/run/cavra/credentials/authority";

@@ -7,6 +7,7 @@ using Cavra.Actors.WorkerAgent.Tests.Sandbox;
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
 /// <summary>Steps on real SSH servers, good ones and those that make trouble.</summary>
+[Trait("Tier", "Slow")]
 public sealed class SshStepTests(SandboxFixture sandbox, SshStepTests.Machines machines)
     : IClassFixture<SandboxFixture>,
         IClassFixture<SshStepTests.Machines>

@@ -153,8 +153,7 @@ public sealed class StepExecutionTests(SandboxFixture sandbox) : IClassFixture<S
     [Fact]
     public async Task MemoryLimit_EndsAProcess_IsSaid()
     {
-        if (!sandbox.HasCgroups)
-            return;
+        Assert.SkipUnless(sandbox.HasCgroups, "needs a writable cgroup hierarchy");
         const string Script =
             "for i in 1 2 3; do perl -e '$x = \"x\" x (40 * 1024 ** 2); sleep 5' & all=\"$all $!\"; done; for one in $all; do wait $one || exit; done";
         var step = Step(Script);

@@ -10,6 +10,7 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.WorkerAgent.Tests.Hosting;
 
 /// <summary>The worker as the process that it is in production, against the agent port's real wire.</summary>
+[Trait("Tier", "Slow")]
 public sealed class WorkerProcessTests : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-worker-").FullName;

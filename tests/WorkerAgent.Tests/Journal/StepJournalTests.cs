@@ -139,8 +139,7 @@ public sealed class StepJournalTests : IDisposable
     public async Task DiskFull_RefusesStartsAndTakesEnds()
     {
         using var disk = TinyDisk.TryMount(Path.Combine(_folder, "tiny"), "256k");
-        if (disk is null)
-            return; // Mounting needs root; the test above holds the same rule without it.
+        Assert.SkipWhen(disk is null, "needs root: it mounts a small disk");
         var running = new StepKey(Assignment, 1, 1, false);
         using (var journal = StepJournal.Open(disk.Path))
         {

@@ -5,6 +5,7 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
 /// <summary>Profiles for machines with AppArmor. They are read here, never loaded.</summary>
+[Trait("Tier", "Slow")]
 public sealed class AppArmorTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
 {
     /// <summary>A parser before version 4 ends with an error at <c>userns</c>.</summary>

@@ -40,8 +40,8 @@ public sealed class EgressTests(SandboxFixture sandbox) : IClassFixture<SandboxF
     [Fact]
     public async Task AddressOfThisMachine_ThatIsNotLoopback_IsReachedAtItself()
     {
-        if (OwnAddress() is not { } own)
-            return;
+        var own = OwnAddress();
+        Assert.SkipWhen(own is null, "needs a network interface other than loopback");
         var port = Listen(own, "own");
         (await Lines([$"{own}:{port}"], Connect(own.ToString(), port))).ShouldBe(["own"]);
     }

@@ -4,6 +4,7 @@ using Cavra.Actors.Sandbox;
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 
 /// <summary>What administrators commonly forbid everybody must not keep a worker from its steps.</summary>
+[Trait("Tier", "Slow")]
 public sealed class HardenedMachineTests
 {
     [Fact]

@@ -11,6 +11,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 /// Hazard E08 by the probes that the pre-flight itself uses: each must be stopped inside, and each must go through outside, or it would prove
 /// nothing.
 /// </summary>
+[Trait("Tier", "Slow")]
 public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
 {
     public static TheoryData<string> Profiles => [.. SandboxProfile.Names];
@@ -173,8 +174,7 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
     [Fact]
     public async Task E08_WorkerThatIsNotRoot_ProvesItsProfiles()
     {
-        if (LibC.EffectiveUser() != 0)
-            return;
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root: it starts a worker as another user");
         var folder = Directory.CreateTempSubdirectory("cavra-unprivileged-").FullName;
         const int user = 60985;
         try

@@ -94,8 +94,7 @@ public sealed class SandboxStartTests(SandboxFixture sandbox) : IClassFixture<Sa
     [Fact]
     public async Task WritableFolder_IsWrittenAsItsOwner_AndOthersFilesInItAreNot()
     {
-        if (LibC.EffectiveUser() != 0)
-            return;
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root: it creates files of other users");
         foreach (var owner in new[] { 0, 12345 })
         {
             using var folder = new TemporaryFolder();

@@ -3,6 +3,7 @@ using Cavra.Actors.WorkerAgent.Sandbox.Units;
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox.Units;
 
 /// <summary>What a step may ask of a real service manager, through the program that it finds as <c>systemctl</c>.</summary>
+[Trait("Tier", "Slow")]
 public sealed class ServiceBrokerTests(SandboxFixture sandbox, ServiceManager manager) : IClassFixture<SandboxFixture>, IClassFixture<ServiceManager>
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
