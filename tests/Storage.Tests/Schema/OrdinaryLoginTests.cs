@@ -6,6 +6,7 @@ using static Cavra.Actors.Storage.Tests.Journal.Samples;
 namespace Cavra.Actors.Storage.Tests.Schema;
 
 /// <summary>An installation whose login is no superuser, on a PostgreSQL where a role that made another may not act as it by that alone.</summary>
+[Trait("Tier", "Slow")]
 public sealed class OrdinaryLoginTests
 {
     [Fact]
