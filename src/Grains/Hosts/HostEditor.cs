@@ -33,10 +33,11 @@ public sealed class HostEditor(
         var next = host with { Source = before?.Source, MissingSince = before?.MissingSince };
         if (Problem(next, inventory) is { } problem) return problem;
         return new(before is not null && HostDifference.Of(before, next).IsEmpty ? before : next);
-    }, (before, after) => WithKeys(after, before is null ? "added" : string.Join(", ", HostDifference.Of(before, after))));
+    }, (before, after) => HostAuditDetail.Format(
+        WithKeys(after, before is null ? "added" : string.Join(", ", HostDifference.Of(before, after))), before, after));
 
     /// <summary>Removes a host, unless others are reached through it.</summary>
-    public Task<Edit<InventoryHost>> Remove(string name, Author by) => Remove(name, by, "host.remove", host => host.Address, (_, inventory) =>
+    public Task<Edit<InventoryHost>> Remove(string name, Author by) => Remove(name, by, "host.remove", DescribeRemoval, (_, inventory) =>
     {
         var behind = inventory.Items.Values.Where(h => h.JumpHost == name).Select(h => h.Name).Order(NaturalOrder.Instance).ToList();
         if (behind.Count == 0) return null;
@@ -60,7 +61,8 @@ public sealed class HostEditor(
             var rows = plan.Added.Select(h => (Host: h, Detail: "added"))
                 .Concat(plan.Changed.Select(c => (c.Host, Detail: string.Join(", ", c.Fields))))
                 .Concat(plan.Missing.Select(h => (Host: h, Detail: "missing")));
-            var audit = rows.Select(r => Audit(by, "host.import", r.Host, WithKeys(r.Host, $"{r.Detail} (source {options.Source})")));
+            var audit = rows.Select(r => Audit(by, "host.import", r.Host, HostAuditDetail.Format(
+                WithKeys(r.Host, $"{r.Detail} (source {options.Source})"), inventory.Items.GetValueOrDefault(r.Host.Name), r.Host)));
             return (new(inventory.Tenant, inventory.Revision) { Saved = saved, Audit = [.. audit] }, new(null));
         });
         return edit.Refusal is null ? plan! : new() { Problems = [edit.Refusal.Detail] };
@@ -88,6 +90,8 @@ public sealed class HostEditor(
         return Edit<InventoryHost>.Refused(
             "credential_scope", $"The credential {id} has a value for {scopes}, and {host.Name} belongs to {host.Environment.WireName()}.");
     }
+
+    private static string DescribeRemoval(InventoryHost host) => HostAuditDetail.Format(host.Address, host, null);
 
     private static string WithKeys(InventoryHost host, string detail) =>
         detail.Contains("host_keys", StringComparison.Ordinal) || detail.StartsWith("added", StringComparison.Ordinal)

@@ -30,6 +30,30 @@ public class HostRouteTests(ApiFixture fixture)
     }
 
     [Fact]
+    public async Task LabelChanges_AreAuditedWithOldAndNewValues()
+    {
+        var tenant = fixture.NewTenant();
+        const string Import = Path + "/import?source=cmdb&environment=dev&user=deploy";
+        await tenant.Admin.Put($"{Path}/db-1", Host(labels: new { team = "payments", site = "fra", tier = "1" }));
+        await tenant.Admin.Put($"{Path}/db-1", Host(environment: "prod", labels: new { team = "search", role = "db", tier = "1" }));
+        await tenant.Admin.Delete($"{Path}/db-1");
+        await Send(tenant.Admin, HttpMethod.Post, Import, "[web]\nweb-1 site=fra\n");
+        await Send(tenant.Admin, HttpMethod.Post, Import, "[web]\nweb-1 site=ams\n");
+
+        var audit = await tenant.Auditor.Get("/api/v1/audit?action=host.*");
+
+        audit["items"].EnumerateArray().Select(a => a.GetProperty("detail").GetString()!.Replace('"', '\'')).Reverse().ShouldBe(
+        [
+            "added; label site: (none) -> 'fra'; label team: (none) -> 'payments'; label tier: (none) -> '1'",
+            "labels, environment; environment: dev -> prod; label role: (none) -> 'db'; label site: 'fra' -> (none); "
+                + "label team: 'payments' -> 'search'",
+            "192.0.2.1; label role: 'db' -> (none); label team: 'search' -> (none); label tier: '1' -> (none)",
+            "added (source cmdb); label group: (none) -> 'web'; label site: (none) -> 'fra'",
+            "labels (source cmdb); label site: 'fra' -> 'ams'",
+        ]);
+    }
+
+    [Fact]
     public async Task List_IsFilteredPagedAndInNaturalOrder()
     {
         var tenant = fixture.NewTenant();

@@ -1,0 +1,28 @@
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Hosts;
+
+/// <summary>Formats the audit detail of a host change. Requirements depend on labels and environment, so it has their old and new values.</summary>
+internal static class HostAuditDetail
+{
+    /// <summary>Appends the changed values to a summary, for example <c>labels; label team: "payments" -> "search"</c>.</summary>
+    /// <param name="summary">What happened to the host.</param>
+    /// <param name="before">The previous version; null for a new host.</param>
+    /// <param name="after">The new version; null for a removed host.</param>
+    public static string Format(string summary, InventoryHost? before, InventoryHost? after)
+    {
+        var parts = new List<string> { summary };
+        if (before is not null && after is not null && before.Environment != after.Environment)
+            parts.Add($"environment: {before.Environment.WireName()} -> {after.Environment.WireName()}");
+        foreach (var key in (before?.Labels.Keys ?? []).Union(after?.Labels.Keys ?? []).Order(StringComparer.Ordinal))
+        {
+            var (oldValue, newValue) = (before?.Labels.GetValueOrDefault(key), after?.Labels.GetValueOrDefault(key));
+            if (oldValue != newValue) parts.Add($"label {key}: {Quote(oldValue)} -> {Quote(newValue)}");
+        }
+
+        return string.Join("; ", parts);
+    }
+
+    private static string Quote(string? value) =>
+        value is null ? "(none)" : $"\"{value.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
+}
