@@ -129,6 +129,12 @@ internal sealed class PolicyProposalRoutes(
     {
         if (actor.Person == proposal.ProposedFor)
             await ProblemAnswer.Write(context, "self_confirm", "Another admin has to accept it.");
+        else if (proposal.SourceEditors is { } editors && (editors.Contains(actor.Person) || editors.Contains(actor.Subject)))
+            await ProblemAnswer.Write(
+                context,
+                "self_confirm",
+                $"You created or changed the source {proposal.GetSourceName()}, so you cannot accept its proposals. Ask an admin other than "
+                    + $"{string.Join(", ", editors)}, or propose the same text with `cavra policy propose` and have another admin accept it.");
         else if (format.Level < FormatLevel.Fourth)
             await ProblemAnswer.Write(
                 context, "cluster_upgrading", "Hosts of an earlier release are still there, which would not follow it; see GET /api/v1/cluster.");

@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sources;
 
 namespace Cavra.Actors.Policy;
 
@@ -22,6 +23,10 @@ public sealed record PolicyProposal
 
     /// <summary>The person behind it, who may not accept it; the same unless a program proposed it.</summary>
     public required string ProposedFor { get; init; }
+
+    /// <summary>For a proposal of a source: everyone who created or changed that source. None of them can accept the proposal.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ImmutableArray<string>? SourceEditors { get; init; }
 
     /// <summary>When.</summary>
     public required DateTimeOffset ProposedAt { get; init; }
@@ -51,6 +56,10 @@ public sealed record PolicyProposal
     /// <summary>The text that it would replace; not in lists.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Former { get; init; }
+
+    /// <summary>Returns the name of the source that made the proposal; null if a person or a program made it.</summary>
+    public string? GetSourceName() =>
+        ProposedBy.StartsWith(RunbookSource.SubjectPrefix, StringComparison.Ordinal) ? ProposedBy[RunbookSource.SubjectPrefix.Length..] : null;
 }
 
 /// <summary>The policy that a tenant's admins accepted.</summary>

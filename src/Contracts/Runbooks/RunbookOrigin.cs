@@ -13,6 +13,10 @@ public sealed record RunbookOrigin(string Source, string Commit, string Path)
     [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Signed { get; init; }
 
+    /// <summary>Digest of the signers that the commit was verified against; absent if unsigned or stored by an earlier release.</summary>
+    [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? SignersDigest { get; init; }
+
     /// <summary>Characters of a hash that people read.</summary>
     public const int ShortHash = 8;
 
@@ -26,6 +30,9 @@ public sealed record TakeRunbooks(string Source, string Commit, ImmutableArray<R
 {
     /// <summary>Whether one of those whom the source names signed the commit.</summary>
     [Id(3)] public bool Signed { get; init; }
+
+    /// <summary>Digest of the signers that the commit was verified against; null for an unsigned commit.</summary>
+    [Id(4)] public string? SignersDigest { get; init; }
 }
 
 /// <summary>A runbook as it lies in a repository.</summary>

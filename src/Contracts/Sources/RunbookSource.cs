@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Registries;
@@ -9,6 +10,9 @@ namespace Cavra.Actors.Sources;
 /// <summary>A git repository whose runbooks a tenant follows (docs/guides/sources.md).</summary>
 public sealed record RunbookSource : INamed<RunbookSource>
 {
+    /// <summary>The prefix of the subject under which a source stores runbooks and proposes policies.</summary>
+    public const string SubjectPrefix = "source:";
+
     /// <summary>Most characters of a name.</summary>
     public const int MaxName = 64;
 
@@ -83,6 +87,9 @@ public sealed record RunbookSource : INamed<RunbookSource>
     public RunbookSource Stamped(TenantId tenant, long version, DateTimeOffset at, string by) =>
         this with { Tenant = tenant, Version = version, UpdatedAt = at, UpdatedBy = by };
 
+    /// <summary>Computes the SHA-256 digest of the signers; null when the source requires no signature.</summary>
+    public string? ComputeSignersDigest() => Signers is null ? null : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Signers)));
+
     /// <summary>Whether a text may be a name: a letter or digit first, then letters, digits, dot, dash, underscore.</summary>
     public static bool IsName(string text) =>
         text.Length is > 0 and <= MaxName && char.IsAsciiLetterOrDigit(text[0])
@@ -97,6 +104,10 @@ public sealed record SourceState
 
     /// <summary>The commit whose runbooks are stored; null before the first.</summary>
     public RepositoryCommit? Commit { get; init; }
+
+    /// <summary>Digest of the signers that this commit was verified against; absent when there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? SignersDigest { get; init; }
 
     /// <summary>When it was taken.</summary>
     public DateTimeOffset? TakenAt { get; init; }

@@ -56,5 +56,6 @@ internal readonly record struct QuickKey(
     bool ApproveOnce,
     string PolicyRevision,
     string Requester,
-    long DirectoryVersion
+    long DirectoryVersion,
+    bool IsSigned
 );

@@ -82,14 +82,23 @@ internal sealed partial class RunbookCatalogGrain
                 runbook.RunbookId, (current?.Version ?? 0) + 1, digest, file.Text, file.ContentType, RunbookCanonical.ToJson(runbook), now,
                 SourceNews.Subject(command.Source))
             {
-                Origin = new(command.Source, command.Commit, file.Path) { Signed = command.Signed },
+                Origin = new(command.Source, command.Commit, file.Path) { Signed = command.Signed, SignersDigest = command.SignersDigest },
             },
             runbook));
         return [];
     }
 
-    /// <summary>A source may ask for signatures later than it brought the runbook: then the runbook is stored anew, as one that was signed.</summary>
-    private static bool IsAsSigned(RunbookDocument document, TakeRunbooks command) => document.Origin!.Signed || !command.Signed;
+    /// <summary>When a source gets new signers, an unchanged runbook is stored again to record that they signed its commit.</summary>
+    private static bool IsAsSigned(RunbookDocument document, TakeRunbooks command) =>
+        !command.Signed || (document.Origin!.Signed && document.Origin.SignersDigest == command.SignersDigest);
+
+    /// <summary>Returns the origin for a new plan. A signature counts only while the source has the signers that it was verified against.</summary>
+    private RunbookOrigin? GetPlanOrigin(RunbookDocument document)
+    {
+        if (document.Origin is not { Signed: true } origin) return document.Origin;
+        var current = sources?.Of(Tenant).GetValueOrDefault(origin.Source)?.ComputeSignersDigest();
+        return origin with { Signed = current is not null && current == origin.SignersDigest, SignersDigest = null };
+    }
 
     /// <param name="IsStored">It has not changed, so that a commit of hundreds need not be read whole.</param>
     private sealed record CommitFile(RepositoryRunbook File, string? Id, IReadOnlyList<string> Uses, bool IsStored)

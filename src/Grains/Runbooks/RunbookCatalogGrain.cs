@@ -206,7 +206,8 @@ internal sealed partial class RunbookCatalogGrain(
             request.ApproveOnce,
             data.Revision,
             request.Actor.Person,
-            subjects.Version
+            subjects.Version,
+            GetPlanOrigin(entry.Document) is { Signed: true }
         );
         // A draft or a command is another one with every key that is pressed: its plans are not worth keeping.
         var isKept = judge is null && request is { Shadow: false, Draft: null, Command: null, Emergency: null, OnlyReads: false };
@@ -217,7 +218,7 @@ internal sealed partial class RunbookCatalogGrain(
         {
             Runbook = request.Shadow ? ShadowRunbook.Of(entry.Runbook) : entry.Runbook,
             Version = entry.Document.Version,
-            Origin = entry.Document.Origin,
+            Origin = GetPlanOrigin(entry.Document),
             RunbookDigest = entry.Document.Digest,
             Profile = request.EnvironmentProfile,
             Mode = request.ValidationMode,

@@ -42,8 +42,12 @@ public sealed class CommitTaker(
                 throw new SourceException("files_full", "The tenant's stored files take all the room that they may.", content.Commit);
         }
 
-        var taken = await grains.GetGrain<IRunbookCatalog>(source.Tenant.Value)
-            .OnThisRelease(c => c.Take(new(source.Name, content.Commit.Id, content.Files) { Signed = source.Signers is not null }));
+        var command = new TakeRunbooks(source.Name, content.Commit.Id, content.Files)
+        {
+            Signed = source.Signers is not null,
+            SignersDigest = source.ComputeSignersDigest(),
+        };
+        var taken = await grains.GetGrain<IRunbookCatalog>(source.Tenant.Value).OnThisRelease(c => c.Take(command));
         if (taken.Refusal is not null || !taken.Problems.IsEmpty) return new(taken);
         var count = 0;
         if (inventory is not null)

@@ -17,12 +17,12 @@ public sealed class SourceEditor(
         "The sources are being changed by others; look at them");
 
     /// <summary>Adds or replaces a source. It keeps the address that pushes call.</summary>
-    public Task<Edit<RunbookSource>> Put(RunbookSource asked, Author by) => Put(asked.Name, by, "source.put", (before, registry) =>
+    public Task<Edit<RunbookSource>> Put(RunbookSource asked, Author by) => Put(asked.Name, by, SourceChange.PutAction, (before, registry) =>
         asked.Credential is { } id && !credentials.Of(registry.Tenant).ContainsKey(id)
             ? Edit<RunbookSource>.Refused("unknown_credential", $"There is no credential {id}.")
             : new(asked with { PushId = before?.PushId ?? RandomNumberGenerator.GetHexString(PushIdBytes, lowercase: true) }),
-        (_, after) => $"{after.Url} {after.Ref} {after.Path}".TrimEnd());
+        (before, after) => SourceChange.Describe(before, after, by.Actor.Owner));
 
     /// <summary>Ends the following. Its runbooks stay, and people may change them again.</summary>
-    public Task<Edit<RunbookSource>> Remove(string name, Author by) => Remove(name, by, "source.remove", s => s.Url);
+    public Task<Edit<RunbookSource>> Remove(string name, Author by) => Remove(name, by, SourceChange.RemoveAction, s => s.Url);
 }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Operations;
 using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Sources;
@@ -8,7 +9,7 @@ namespace Cavra.Actors.Sources;
 /// </summary>
 [GrainType("source")]
 internal sealed partial class SourceFollowerGrain(
-    ISourceStore store, ISourceRepository repository, CommitTaker taker, TimeProvider time, ILogger<SourceFollowerGrain> log)
+    ISourceStore store, ISourceRepository repository, CommitTaker taker, IClusterFormat format, TimeProvider time, ILogger<SourceFollowerGrain> log)
     : Grain, ISourceFollower, IDisposable
 {
     /// <summary>How long a caller waits for a look.</summary>
@@ -83,9 +84,13 @@ internal sealed partial class SourceFollowerGrain(
         {
             var newest = await repository.Newest(source, _end.Token);
             if (!isAsked && IsKnown(source, newest)) return;
-            if (source.State is { Problem: null } known && known.SourceVersion == source.Version && known.Commit?.Id == newest) return;
+            if (IsTaken(source, newest)) return;
             _readAt = time.GetUtcNow();
-            await Take(source, await repository.Read(source, _end.Token));
+            var content = await repository.Read(source, _end.Token);
+            // Fetching can take minutes. If an admin changed or removed the source meanwhile, its old address and signers no longer count.
+            if ((await store.Load(source.Tenant, _end.Token)).Items.GetValueOrDefault(source.Name)?.Version == source.Version)
+                await Take(source, content);
+            else _isAskedAgain = true;
         }
         catch (SourceException e)
         {
@@ -94,9 +99,16 @@ internal sealed partial class SourceFollowerGrain(
     }
 
     /// <summary>Whether the commit was taken or refused, and nothing says that it would end otherwise now.</summary>
-    private bool IsKnown(RunbookSource source, string newest) =>
-        source.State is { } state && state.SourceVersion == source.Version
-        && (state.Problem is null ? state.Commit?.Id == newest : state.Problem.Commit?.Id == newest && time.GetUtcNow() - _readAt < Again);
+    private bool IsKnown(RunbookSource source, string newest) => IsTaken(source, newest)
+        || (source.State is { Problem: { } problem } state && state.SourceVersion == source.Version
+            && problem.Commit?.Id == newest && time.GetUtcNow() - _readAt < Again);
+
+    private bool IsTaken(RunbookSource source, string newest) =>
+        source.State is { Problem: null } state && state.SourceVersion == source.Version && state.Commit?.Id == newest
+        && state.SignersDigest == GetRecordedSigners(source);
+
+    // A catalog of an earlier release drops the digest, so signed commits are verified once more when the upgrade is complete.
+    private string? GetRecordedSigners(RunbookSource source) => format.Level >= FormatLevel.Seventh ? source.ComputeSignersDigest() : null;
 
     private async Task Take(RunbookSource source, CommitContent content)
     {
@@ -118,6 +130,7 @@ internal sealed partial class SourceFollowerGrain(
         var state = new SourceState
         {
             Commit = content.Commit,
+            SignersDigest = GetRecordedSigners(source),
             Runbooks = content.Files.Length,
             LeftOut = content.LeftOut,
             Hosts = hosts,

@@ -73,7 +73,7 @@ public sealed record CompileRequest
     public string CacheKey()
     {
         using var digest = new DigestWriter("cavra.compile.v1");
-        digest.Text(Runbook.RunbookId).Number(Version).Text(RunbookDigest);
+        digest.Text(Runbook.RunbookId).Number(Version).Text(RunbookDigest).Flag(Origin is { Signed: true });
         digest.Number((int)Profile).Number((int?)Mode).Flag(ApproveOnce).Flag(OnlyReads).Text(PolicyRevision);
         digest.List(InputsJson, i => digest.Text(i.Key).Text(i.Value));
         return digest.Text(Requirements?.Key).Finish();

@@ -16,14 +16,12 @@ internal sealed class CommitSignature(string home, string signers)
         await File.WriteAllTextAsync(file, signers.ReplaceLineEndings("\n") + "\n", cancellationToken);
         try
         {
+            // Always start with an empty keyring: git picks the verifier from the commit's signature, even if the source lists only SSH keys.
+            var keys = Path.Combine(home, "gnupg");
+            if (Directory.Exists(keys)) Directory.Delete(keys, recursive: true);
+            Directory.CreateDirectory(keys, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
             if (signers.Contains(Pgp, StringComparison.Ordinal))
-            {
-                // Anew each time: a key that the source no longer has must not count.
-                var keys = Path.Combine(home, "gnupg");
-                if (Directory.Exists(keys)) Directory.Delete(keys, recursive: true);
-                Directory.CreateDirectory(keys, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
                 await git.Run(null, ["-c", "alias.import-keys=!gpg --batch --quiet --no-autostart --import", "import-keys", file], cancellationToken);
-            }
 
             await git.Run(
                 null, ["-c", $"gpg.ssh.allowedSignersFile={file}", "--git-dir=repository", "verify-commit", commit.Id], cancellationToken);

@@ -15,7 +15,7 @@ public sealed record SourceNews(SourceState State, AuditEntry Audit, IReadOnlyLi
     private const int MaxTold = 5;
 
     /// <summary>Who stores the runbooks of a source.</summary>
-    public static string Subject(string source) => "source:" + source;
+    public static string Subject(string source) => RunbookSource.SubjectPrefix + source;
 
     /// <summary>A commit was taken.</summary>
     /// <param name="state">How far the source was followed with it.</param>

@@ -4,6 +4,7 @@ using Cavra.Actors.Policy;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sources;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Storage.Rows;
 using Cavra.Actors.Wire;
@@ -42,6 +43,13 @@ internal sealed class PolicyProposalStore(DatabaseReads database) : IPolicyPropo
         )
         """;
 
+    private const string SelectSourceChanges = $"""
+        SELECT a.at, a.action, a.actor, coalesce(a.detail, ''), s.owner
+        FROM audit_log a LEFT JOIN directory_subjects s ON s.tenant_id = a.tenant_id AND s.subject = a.actor
+        WHERE a.tenant_id = $1 AND a.object = $2 AND a.action IN ('{SourceChange.PutAction}', '{SourceChange.RemoveAction}')
+        ORDER BY a.audit_id
+        """;
+
     private readonly FencedWrite _write = new(database);
 
     public async Task<Page<PolicyProposal>> List(
@@ -56,16 +64,20 @@ internal sealed class PolicyProposalStore(DatabaseReads database) : IPolicyPropo
             tenant.Value, WireNames<ProposalState>.Name(state), Cursors.Single(cursor), limit + 1);
         var rows = await database.AsTenantAsync(
             tenant, command, DatabaseReads.ListOf(r => (Seq: r.GetInt64(0), Proposal: Read(r, 1))), cancellationToken);
-        return Cursors.Page(rows, limit, r => r.Proposal, r => Cursors.Of(r.Seq));
+        var page = Cursors.Page(rows, limit, r => r.Proposal, r => Cursors.Of(r.Seq));
+        return page with { Items = await AddSourceEditorsAsync(tenant, page.Items, cancellationToken) };
     }
 
-    public async Task<PolicyProposal?> Find(TenantId tenant, string id, CancellationToken cancellationToken) =>
-        (await database.AsTenantAsync(
+    public async Task<PolicyProposal?> Find(TenantId tenant, string id, CancellationToken cancellationToken)
+    {
+        var found = await database.AsTenantAsync(
             tenant,
             DatabaseReads.Sql(
                 "SELECT proposal::text, data, former FROM policy_proposals WHERE tenant_id = $1 AND proposal_id = $2", tenant.Value, id),
             DatabaseReads.ListOf(r => Read(r, 0) with { Data = r.GetString(1), Former = r.GetString(2) }),
-            cancellationToken)).SingleOrDefault();
+            cancellationToken);
+        return (await AddSourceEditorsAsync(tenant, found, cancellationToken)).SingleOrDefault();
+    }
 
     public Task<bool> Add(PolicyProposal proposal, AuditEntry audit) =>
         _write.SaveAsync(audit.Tenant.Value, Insert, [.. Row(proposal, audit), proposal.Data, proposal.Former], [audit]);
@@ -91,6 +103,28 @@ internal sealed class PolicyProposalStore(DatabaseReads database) : IPolicyPropo
                 tenant, rows.GetInt64(0), new Dictionary<string, AcceptedPolicy> { [AcceptedPolicy.Name] = policy }.ToFrozenDictionary());
         },
         cancellationToken);
+
+    // A decision stores the editors with the proposal. Open proposals, and those that an earlier release decided, get them from the audit log.
+    private async Task<ImmutableArray<PolicyProposal>> AddSourceEditorsAsync(
+        TenantId tenant, IReadOnlyList<PolicyProposal> proposals, CancellationToken cancellationToken)
+    {
+        var changes = new Dictionary<string, IReadOnlyList<SourceChange>>(StringComparer.Ordinal);
+        foreach (var source in proposals.Where(p => p.SourceEditors is null).Select(p => p.GetSourceName()).OfType<string>().Distinct())
+        {
+            changes[source] = await database.AsTenantAsync(
+                tenant,
+                DatabaseReads.Sql(SelectSourceChanges, tenant.Value, source),
+                DatabaseReads.ListOf(r => new SourceChange(new(r.GetDateTime(0)), r.GetString(1), r.GetString(2), r.GetString(3), r.TextOrNull(4))),
+                cancellationToken);
+        }
+
+        return
+        [
+            .. proposals.Select(p => p.SourceEditors is null && p.GetSourceName() is { } source
+                ? p with { SourceEditors = SourceChange.FindEditors(p, changes[source]) }
+                : p),
+        ];
+    }
 
     // The texts stand in columns of their own, so that lists need not read them.
     private static object?[] Row(PolicyProposal proposal, AuditEntry audit) =>

@@ -54,6 +54,7 @@ internal static class LargeIndexes
             Replaces = "execution_sessions_live_ticket",
         },
         new("credential_leases_expired", "credential_leases", "(ended_at) WHERE state = 'expired'", 10),
+        new("audit_log_source_changes", "audit_log", "(tenant_id, object) WHERE action IN ('source.put', 'source.remove')", 138),
     ];
 
     /// <summary>Makes those that are missing on small tables, of a database that has the migrations up to <paramref name="version"/>.</summary>

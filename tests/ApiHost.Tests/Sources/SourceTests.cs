@@ -5,7 +5,7 @@ namespace Cavra.Actors.ApiHost.Tests.Sources;
 
 /// <summary>Runbooks that follow a real repository, over HTTPS and SSH.</summary>
 [Trait("Tier", "Slow")]
-public sealed class SourceTests(SourceFixture fixture) : IClassFixture<SourceFixture>, IAsyncLifetime
+public sealed partial class SourceTests(SourceFixture fixture) : IClassFixture<SourceFixture>, IAsyncLifetime
 {
     private const string Path = "/api/v1/sources/ops";
     private static int _tenants;
@@ -259,7 +259,7 @@ public sealed class SourceTests(SourceFixture fixture) : IClassFixture<SourceFix
         (await tenant.Viewer.Get("/api/v1/hosts?source=ops"))["items"].GetArrayLength().ShouldBe(2);
         var proposal = "/api/v1/policy/proposals/" + state.GetProperty("policy_proposal").GetString();
         (await tenant.Admin.Get(proposal))["reason"].GetString()!.ShouldEndWith("of Ann: Change runbooks/disk.yaml, hosts/dev.ini, policy.yaml");
-        (await tenant.Admin.Post(proposal + "/accept", new { })).Status.ShouldBe(200);
+        (await tenant.As("adam", "admin").Post(proposal + "/accept", new { })).Status.ShouldBe(200);
         (await tenant.Admin.Get("/api/v1/policy"))["data"].GetString().ShouldBe(shipped + "\n# ours\n");
 
         // One bad line in the policy: the new host does not come either.

@@ -109,6 +109,10 @@ internal sealed class TestHost : IAsyncDisposable
             TimeProvider.System
         );
 
+    /// <summary>Creates the token of an issuer's service account that belongs to a person.</summary>
+    public string CreateOwnedToken(string subject, string owner, string tenant, params string[] roles) =>
+        _issuer.Mint(new TokenRequest { Subject = subject, Owner = owner, Tenant = tenant, Roles = [.. roles] }, TimeProvider.System);
+
     /// <summary>Does something to the host's database behind its back.</summary>
     public async Task Execute(string sql)
     {

@@ -37,6 +37,7 @@ function Proposal({ proposal, isOutdated }: { proposal: PolicyProposal; isOutdat
   const queries = useQueryClient()
   const [shown, setShown] = useState(false)
   const isMine = proposal.proposed_for === me.subject
+  const isFromMySource = proposal.source_editors?.includes(me.subject) ?? false
   const params = { path: { id: proposal.proposal_id } }
   const decided = async (answer: Promise<unknown>) => {
     await answer.finally(() => queries.invalidateQueries({ queryKey: ['policy'] }))
@@ -59,7 +60,7 @@ function Proposal({ proposal, isOutdated }: { proposal: PolicyProposal; isOutdat
         <button type="button" className="button small" aria-expanded={shown} onClick={() => setShown(!shown)}>
           {shown ? 'Hide the changes' : 'Show the changes'}
         </button>
-        {me.can('admin') && shown && !isMine && !isOutdated && (
+        {me.can('admin') && shown && !isMine && !isFromMySource && !isOutdated && (
           <button type="button" className="button small primary" onClick={accept}>
             Accept
           </button>
@@ -70,6 +71,7 @@ function Proposal({ proposal, isOutdated }: { proposal: PolicyProposal; isOutdat
           </button>
         )}
       </div>
+      {isFromMySource && <p className="muted">You created or changed this source, so another admin must accept the proposal.</p>}
       {isOutdated && (
         <Note tone="wait" icon="waiting">
           Another policy came into force since. Whoever still wants this change proposes it again.

@@ -14,7 +14,7 @@ export const useOpenProposals = (enabled = true) =>
 export function useProposalsFor(): PolicyProposal[] {
   const me = useMe()
   const open = useOpenProposals(me.can('admin')).data ?? []
-  return open.filter((p) => p.proposed_for !== me.subject)
+  return open.filter((p) => p.proposed_for !== me.subject && !p.source_editors?.includes(me.subject))
 }
 
 /** One with both texts, which never change. */
