@@ -18,7 +18,8 @@ internal static class EvidenceControl
         var command = new Command(
             "control",
             "Answer an auditor's question from an archive alone, with the exceptions and the proof. "
-                + "Exit codes: 0 yes, 1 there are exceptions, 2 wrong usage, 3 the signing key is not trusted, 4 the archive is not intact or not whole.");
+                + "Exit codes: 0 yes, 1 there are exceptions or unread evidence, 2 wrong usage, "
+                + "3 the signing key is not trusted, 4 the archive is not intact or not whole.");
         foreach (var make in Control.All) command.Add(Create(context, make));
         command.Add(HostLoginsControl.OfArchive(context));
         return command;
@@ -73,8 +74,11 @@ internal static class EvidenceControl
         Table(printer, wrong);
         if (withProof) Table(printer, control.Answers.Except(wrong));
         foreach (var limit in control.Limits) printer.Line("Not seen: " + limit);
+        foreach (var problem in control.Unread) printer.Line("Not read: " + problem);
+        var unread = control.Unread.Count > 0 ? $", not read: {control.Unread.Count}" : "";
+        var totals = $"{control.Things}: {control.Answers.Count}, exceptions: {wrong.Count}{unread}";
         var runs = $"runs looked at: {control.Runs}{(control.Environment is { } environment ? $" in {environment}" : "")}";
-        printer.Line($"{control.Question} {(wrong.Count == 0 ? "YES" : "NO")} ({control.Things}: {control.Answers.Count}, exceptions: {wrong.Count}; {runs})");
+        printer.Line($"{control.Question} {(control.Holds ? "YES" : "NO")} ({totals}; {runs})");
         if (!withProof && control.Answers.Count > wrong.Count) printer.Remark("The proof for the others: --proof, or -o json.");
     }
 
@@ -111,6 +115,7 @@ internal static class EvidenceControl
         },
         ["runs"] = control.Runs,
         ["not_seen"] = new JsonArray([.. control.Limits.Select(l => JsonValue.Create(l))]),
+        ["not_read"] = new JsonArray([.. control.Unread.Select(u => JsonValue.Create(u))]),
         ["items"] = new JsonArray([.. (counts ? control.Answers : []).Select(Item)]),
     }.Element();
 

@@ -1,3 +1,4 @@
+using Cavra.Actors.Evidence.Bundles;
 using Cavra.Actors.Evidence.Verification;
 
 namespace Cavra.Actors.Evidence.Controls;
@@ -6,6 +7,7 @@ namespace Cavra.Actors.Evidence.Controls;
 public abstract class Control
 {
     private readonly List<ControlAnswer> _answers = [];
+    private readonly List<string> _unread = [];
 
     /// <summary>Its name on the command line.</summary>
     public abstract string Name { get; }
@@ -31,8 +33,11 @@ public abstract class Control
     /// <summary>Only runs in this environment; null for all.</summary>
     public string? Environment { get; init; }
 
-    /// <summary>Whether it held for all that it concerns.</summary>
-    public bool Holds => _answers.TrueForAll(a => a.Result == ControlResult.Held);
+    /// <summary>Evidence that could not be read, each with its place and the reason. It may hide exceptions.</summary>
+    public IReadOnlyList<string> Unread => _unread;
+
+    /// <summary>Whether all evidence was read and shows no exception.</summary>
+    public bool Holds => _unread.Count == 0 && _answers.TrueForAll(a => a.Result == ControlResult.Held);
 
     /// <summary>The controls.</summary>
     public static ImmutableArray<Func<string?, Control>> All { get; } =
@@ -56,9 +61,14 @@ public abstract class Control
     /// <summary>Answers what can be known only when all runs were seen.</summary>
     public virtual void End(CheckResult archive)
     {
+        if (archive.Archive is not { } manifest) return;
+        foreach (var run in manifest.Runs.Where(r => r.File != MemberNames.Bundle(r.SessionId)))
+            AddUnread($"run {run.SessionId}: its bundle is not in the archive. Get it from {run.File} and check it separately.");
     }
 
     private protected abstract void Judge(RunStory run);
 
     private protected void Add(ControlAnswer answer) => _answers.Add(answer);
+
+    private protected void AddUnread(string problem) => _unread.Add(problem);
 }

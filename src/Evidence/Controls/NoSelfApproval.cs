@@ -15,9 +15,10 @@ internal sealed class NoSelfApproval : Control
     {
         if (run.Votes.Count == 0) return;
         var own = run.Votes.Where(v => v.Approved && (run.IsOwn(v) || IsProgram(v))).ToList();
+        var voters = string.Join(", ", own.Select(v => v.By).Distinct());
         Add(own.Count == 0
             ? run.Answer(ControlResult.Held, "asked for by " + run.Person, run.Votes.Select(RunStory.Proof))
-            : run.Answer(ControlResult.Exception, $"{own[0].By} approved, and {run.RequestedBy} had asked", own.Select(RunStory.Proof)));
+            : run.Answer(ControlResult.Exception, $"{voters} approved, and {run.RequestedBy} had asked", own.Select(RunStory.Proof)));
     }
 
     private static bool IsProgram(CastVote vote) => vote.By.StartsWith(ServiceAccount.SubjectPrefix, StringComparison.Ordinal);

@@ -1,5 +1,6 @@
 using Cavra.Actors.Evidence.Bundles;
 using Cavra.Actors.Evidence.Verification;
+using Cavra.Actors.Policy;
 
 namespace Cavra.Actors.Evidence.Controls;
 
@@ -23,7 +24,12 @@ internal sealed class PolicyChanges : Control
     /// <inheritdoc/>
     public override void End(CheckResult archive)
     {
-        if (archive.Archive is not { } manifest) return;
+        if (archive.Archive is not { } manifest)
+        {
+            AddUnread("this file has no signed list of policy changes. Use an archive from `cavra evidence archive`.");
+            return;
+        }
+
         if (manifest.Members.FirstOrDefault(m => m.Name == MemberNames.Policies) is not { } member)
         {
             Add(new()
@@ -39,17 +45,31 @@ internal sealed class PolicyChanges : Control
 
         foreach (var change in archive.PolicyChanges.Where(c => c.DecidedAt >= manifest.Since))
         {
-            var isSame = change.DecidedBy == change.ProposedFor;
+            var (result, why) = Evaluate(change);
             Add(new()
             {
-                Result = isSame ? ControlResult.Exception : ControlResult.Held,
-                Why = isSame ? $"{change.DecidedBy} accepted it, and had proposed it" : $"accepted by {change.DecidedBy}: {change.Reason}",
+                Result = result,
+                Why = why,
                 TicketId = change.ProposalId,
                 RequestedBy = change.ProposedBy,
                 At = change.DecidedAt ?? change.ProposedAt,
                 Proofs = [new(member.Name, null, member.Sha256, $"{change.Replaces[..12]} -> {change.Revision[..12]}")],
             });
         }
+    }
+
+    private static (ControlResult Result, string Why) Evaluate(PolicyProposal change)
+    {
+        var by = change.DecidedBy ?? "";
+        if (by == change.ProposedFor) return (ControlResult.Exception, $"{by} accepted it, and had proposed it");
+        if (change.GetSourceName() is { } source)
+        {
+            if (change.SourceEditors is not [_, ..] editors)
+                return (ControlResult.Unknown, $"accepted by {by}, but the archive does not say who set up the source {source}; export it again");
+            if (editors.Contains(by)) return (ControlResult.Exception, $"{by} accepted it, and had created or changed its source {source}");
+        }
+
+        return (ControlResult.Held, $"accepted by {by}: {change.Reason}");
     }
 
     private protected override void Judge(RunStory run)

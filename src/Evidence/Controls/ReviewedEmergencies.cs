@@ -26,7 +26,8 @@ internal sealed class ReviewedEmergencies : Control
     /// <inheritdoc/>
     public override void End(CheckResult archive)
     {
-        foreach (var item in archive.BreakGlasses.Where(b => b.ReviewDueAt is not null && b.ReviewedBy != Withdrawn))
+        base.End(archive);
+        foreach (var item in archive.BreakGlasses.Where(NeedsReview))
         {
             var (result, why) = Judge(item);
             var runs = _used.GetValueOrDefault(item.BreakGlassId) ?? [];
@@ -55,11 +56,16 @@ internal sealed class ReviewedEmergencies : Control
         }
     }
 
+    private bool NeedsReview(BreakGlassItem item) =>
+        _used.ContainsKey(item.BreakGlassId) || (item.ReviewDueAt is not null && item.ReviewedBy != Withdrawn);
+
     private static (ControlResult Result, string Why) Judge(BreakGlassItem item) => item switch
     {
+        { ReviewedBy: Withdrawn } => (ControlResult.Exception, "it was closed as unused, and nobody has reviewed it"),
+        { ReviewedBy: null, ReviewDueAt: null } => (ControlResult.Exception, "nobody has reviewed it"),
         { ReviewedBy: null } => (ControlResult.Exception, $"nobody has reviewed it; that was due by {item.ReviewDueAt:yyyy-MM-dd HH:mm} UTC"),
         _ when item.ReviewedBy == item.RequestedBy || item.ReviewedBy == item.ConfirmedBy =>
-            (ControlResult.Exception, $"{item.ReviewedBy} reviewed it, and had opened it too"),
+            (ControlResult.Exception, $"{item.ReviewedBy} reviewed it{(item.ReviewedAt > item.ReviewDueAt ? " late" : "")}, and had opened it too"),
         _ when item.ReviewedAt > item.ReviewDueAt =>
             (ControlResult.Exception, $"{item.ReviewedBy} reviewed it late, on {item.ReviewedAt:yyyy-MM-dd HH:mm} UTC"),
         _ => (ControlResult.Held, $"reviewed by {item.ReviewedBy}"),

@@ -6,7 +6,11 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Evidence.Controls;
 
 /// <summary>A command that went to a worker. One that <paramref name="Reads"/> was proven to change nothing.</summary>
-internal sealed record SentCommand(StoredEvent Event, int Step, bool IsRollback, bool Reads, ImmutableArray<string> Approvals);
+internal sealed record SentCommand(StoredEvent Event, int Step, bool IsRollback, bool Reads, ImmutableArray<string> Approvals)
+{
+    /// <summary>Whether it is a preview that needed no approval because its commit was signed. It is not proven to be read-only.</summary>
+    public bool IsSignedPreview { get; init; }
+}
 
 /// <summary>
 /// A vote. <paramref name="Person"/> is who stands behind a program's vote, <paramref name="Right"/> what to say behind the name when the vote was no
@@ -96,9 +100,12 @@ internal sealed class RunStory
                 Begin(stored, payload);
                 break;
             case EventTypes.PolicyDecided when Text(payload, "assignment_id").Length > 0:
-                Commands.Add(new(
-                    stored, stored.StepNumber ?? 0, IsTrue(payload, "is_rollback"),
-                    Items(payload, "rules").Any(r => Text(r, "id") is RuleHit.Reads or RuleHit.ReviewedPreview), Texts(payload, "approvals")));
+                var rules = Items(payload, "rules").Select(r => Text(r, "id")).ToList();
+                var isRollback = IsTrue(payload, "is_rollback");
+                Commands.Add(new(stored, stored.StepNumber ?? 0, isRollback, rules.Contains(RuleHit.Reads), Texts(payload, "approvals"))
+                {
+                    IsSignedPreview = rules.Contains(RuleHit.ReviewedPreview),
+                });
                 break;
             case EventTypes.ApprovalVote:
                 var by = Text(payload, "by");

@@ -22,7 +22,7 @@ internal sealed class TwoPeople : Control
             isChange = true;
             proofs.AddRange(agreed.Select(RunStory.Proof));
             if (agreed.Count > 0) continue;
-            alone.Add($"{command.Step}{(command.IsRollback ? " (its way back)" : "")}");
+            alone.Add($"{command.Step}{(command.IsRollback ? " (its way back)" : command.IsSignedPreview ? " (preview of a signed commit)" : "")}");
             proofs.Add(RunStory.Proof(command.Event, $"step {command.Step} was sent without a vote of another person"));
         }
 

@@ -57,7 +57,7 @@ public sealed class ControlTests : IDisposable
     [Theory]
     [InlineData("auto.confidence", 1)]
     [InlineData("auto.reads", 0)]
-    [InlineData("preview.reviewed", 0)]
+    [InlineData("preview.reviewed", 1)]
     public async Task TwoPeople_OnlyRulesAgreed_IsAnException_UnlessTheStepOnlyReads(string rule, int exceptions)
     {
         var sent = Sent.Replace("{", $$$"""{"rules":[{"id":"{{{rule}}}","reason":"r"}],""", StringComparison.Ordinal);
@@ -145,6 +145,64 @@ public sealed class ControlTests : IDisposable
         (answer.Result, answer.Proofs.Single().What).ShouldBe((expected, "fedcba987654 -> 0123456789ab"));
         (await Ask("policy-changes", Run(7))).Answers.ShouldHaveSingleItem().Result.ShouldBe(ControlResult.Unknown, "an archive without the member");
     }
+
+    [Theory]
+    [InlineData("""["ada","ci"]""", ControlResult.Exception)]
+    [InlineData("""["adam"]""", ControlResult.Held)]
+    [InlineData("[]", ControlResult.Unknown)]
+    [InlineData("null", ControlResult.Unknown)]
+    public async Task PolicyChange_FromASource_NeedsAnAdminWhoDidNotEditTheSource(string editors, ControlResult expected)
+    {
+        var change = $$"""
+            [{"proposal_id":"pol-1","reason":"r","proposed_by":"source:ops","proposed_for":"source:ops","source_editors":{{editors}},
+              "proposed_at":"2026-02-20T09:00:00Z","state":"accepted","revision":"0123456789abcdef","replaces":"fedcba9876543210",
+              "decided_by":"ada","decided_at":"{{Given.T0.AddDays(-1):O}}"}]
+            """;
+
+        (await Ask("policy-changes", null, null, change, Run(7))).Answers.ShouldHaveSingleItem().Result.ShouldBe(expected);
+    }
+
+    [Fact]
+    public async Task PolicyChange_AskedOfASingleBundle_DoesNotHold()
+    {
+        var control = Control.All.Select(make => make(null)).Single(c => c.Name == "policy-changes");
+
+        control.End(_given.Verify(await _given.Bundle()));
+
+        control.Holds.ShouldBeFalse();
+    }
+
+    [Theory]
+    [InlineData("two-people")]
+    [InlineData("no-self-approval")]
+    [InlineData("agents")]
+    [InlineData("emergencies")]
+    public async Task RunWhoseBundleIsStoredElsewhere_IsReportedAsUnread(string name)
+    {
+        var control = Control.All.Select(make => make(null)).Single(c => c.Name == name);
+        var result = _given.Verify(await _given.Archive(7));
+
+        control.End(result with { Archive = result.Archive! with { Runs = [.. result.Archive.Runs, new(8, "cold/8.zip")] } });
+
+        control.Holds.ShouldBeFalse();
+        control.Unread.ShouldHaveSingleItem().ShouldContain("cold/8.zip");
+    }
+
+    [Fact]
+    public async Task Emergency_ClosedAsUnusedButUsedByARun_IsAnException()
+    {
+        const string Item = """
+            [{"break_glass_id":"em-7","tenant_id":"demo","state":"reviewed","ticket_id":"INC-1","reason":"r","hours":1,"requested_by":"otto",
+              "requested_at":"2026-03-01T03:00:00Z","expires_at":"2026-03-01T04:00:00Z","review_due_at":"2026-03-02T03:01:00Z","reviewed_by":"system"}]
+            """;
+        var run = Given.Run(7, ("session.created", null, Created.Replace("{", """{"break_glass":"em-7",""", StringComparison.Ordinal)), End);
+
+        (await Ask("emergencies", null, Item, run)).Answers.ShouldHaveSingleItem().Result.ShouldBe(ControlResult.Exception);
+    }
+
+    [Fact]
+    public async Task SelfApproval_BySeveralVoters_NamesAllOfThem() =>
+        (await Ask("no-self-approval", Run(7, Vote("bot", "otto"), Vote("otto")))).Answers.ShouldHaveSingleItem().Why.ShouldStartWith("bot, otto ");
 
     private const string Created =
         """{"ticket_id":"INC-1","requested_by":"otto","runbook_id":"rb-disk-pressure","environment":"prod","facts":null}""";
