@@ -76,7 +76,7 @@ internal sealed class DraftRoute(OwnInvestigation own, ISessionReader sessions, 
     {
         string? Given(string name) => inputs.GetValueOrDefault(name) is { } json ? Text(json) : null;
         var isCommand = run.RunbookId == AdHocCommand.RunbookId;
-        var typed = Given("command") ?? (step.Command.Shell ? step.Command.Argv[0] : string.Join(' ', step.Command.Argv));
+        var typed = Given("command") ?? step.Command.ToString();
         return new(isCommand ? typed : null, isCommand ? Hosts(inputs) : [])
         {
             Runbook = isCommand ? null : run.RunbookId,

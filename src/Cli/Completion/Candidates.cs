@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
-using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Completion;
 
@@ -30,7 +30,7 @@ internal static class Candidates
             : options.Where(IsFree).Select(Told);
         return found
             // A shell would read more than a word in any other.
-            .Where(f => f.Word.StartsWith(begun, StringComparison.Ordinal) && JsonRead.Quoted(f.Word) == f.Word)
+            .Where(f => f.Word.StartsWith(begun, StringComparison.Ordinal) && ShellQuoting.Quote(f.Word) == f.Word)
             .Select(f => (joined + f.Word, f.About));
 
         bool IsFree(Option option) => parsed.GetResult(option) is null or { Implicit: true } || option.Arity.MaximumNumberOfValues > 1;

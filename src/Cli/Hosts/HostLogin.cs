@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Hosts;
 
@@ -40,10 +41,10 @@ internal sealed class HostLogin(CliContext context, JsonElement host, IReadOnlyL
         foreach (var (number, right) in rights.Index())
         {
             var words = right.Command.Shell ? ["/bin/sh"] : right.Command.Argv;
-            var command = string.Join(' ', words.Select(w => Quoted(w.Replace(InputFile.Folder, "/tmp/cavra.0123456789", StringComparison.Ordinal))));
-            var list = $"sudo -n -l -u {Quoted(right.Account)} -- {command} </dev/null >/dev/null 2>&1; said=$?\n";
+            var command = ShellQuoting.FormatCommand(words.Select(w => w.Replace(InputFile.Folder, "/tmp/cavra.0123456789", StringComparison.Ordinal)));
+            var list = $"sudo -n -l -u {ShellQuoting.Quote(right.Account)} -- {command} </dev/null >/dev/null 2>&1; said=$?\n";
             script.Append(isAsked ? list : "said=2\n");
-            script.Append(CultureInfo.InvariantCulture, $"printf 'right {number} %s %s\\n' \"$said\" \"$(command -v {Quoted(words[0])})\"\n");
+            script.Append(CultureInfo.InvariantCulture, $"printf 'right {number} %s %s\\n' \"$said\" \"$(command -v {ShellQuoting.Quote(words[0])})\"\n");
         }
 
         return script.ToString();
@@ -87,6 +88,4 @@ internal sealed class HostLogin(CliContext context, JsonElement host, IReadOnlyL
             if (!process.HasExited) process.Kill(entireProcessTree: true);
         }
     }
-
-    private static string Quoted(string text) => "'" + text.Replace("'", "'\\''", StringComparison.Ordinal) + "'";
 }

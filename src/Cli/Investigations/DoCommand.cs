@@ -3,6 +3,7 @@ using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Runs.Watching;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Investigations;
 
@@ -75,7 +76,7 @@ internal sealed class DoCommand
         {
             [] => null,
             [var typed] => typed,
-            var words => string.Join(' ', words.Select(JsonRead.Quoted)),
+            var words => string.Join(' ', words.Select(ShellQuoting.Quote)),
         });
         Optional("runbook_id", call.Value(_use));
         Optional("become", call.Value(_become));

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;
 
@@ -52,7 +53,8 @@ internal static class RunAnswer
         var values = string.Concat(ask.Items("values").Select(v => $" --value {v.Text("name")}=..."));
         var command = $"{ThisCommand.Name} run answer {session.Text("session_id")}";
         printer.Line("answer with one of:");
-        foreach (var answer in answers.DefaultIfEmpty()) printer.Line($"  {command}{(answer is null ? "" : $" --answer {JsonRead.Quoted(answer)}")}{values}");
+        foreach (var answer in answers.DefaultIfEmpty())
+            printer.Line($"  {command}{(answer is null ? "" : $" --answer {ShellQuoting.Quote(answer)}")}{values}");
         printer.Line($"  {command} --could-not REASON");
         return true;
     }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;
 
@@ -92,7 +93,7 @@ internal static class RunShow
     {
         const int Most = 5;
         var kinds = facts.Items("hosts").Select(alike => $"{string.Join(' ', alike.At("labels").EnumerateObject()
-            .Select(l => $"{l.Name}={JsonRead.Quoted(l.Value.GetString()!)}"))} on {alike.Items("names").Count()}").ToList();
+            .Select(l => $"{l.Name}={ShellQuoting.Quote(l.Value.GetString()!)}"))} on {alike.Items("names").Count()}").ToList();
         return string.Join("; ", kinds.Take(Most)) + (kinds.Count > Most ? $"; and {kinds.Count - Most} more, with -o json" : "");
     }
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Wire;
 
@@ -10,7 +9,6 @@ namespace Cavra.Actors.Cli.Terminal;
 internal static class JsonRead
 {
     private const int SummaryLength = 64;
-    private static readonly SearchValues<char> NeedsQuotes = SearchValues.Create(" \t\n'\"\\$`|&;<>()*?[]#~!");
 
     /// <summary>What was put together here, to be read and printed like an answer of the API.</summary>
     internal static JsonElement Element(this JsonNode document) => JsonElement.Parse(document.ToJsonString());
@@ -41,11 +39,11 @@ internal static class JsonRead
     /// <summary>A member's elements; none when it is no list.</summary>
     internal static IEnumerable<JsonElement> Items(this JsonElement element, string path) => Items(element.At(path));
 
-    /// <summary>A command as a person reads it: argv with the parts quoted that hold blanks, or the shell text.</summary>
+    /// <summary>A command as a person reads it: the argv as a quoted command line, or the shell text.</summary>
     internal static string Command(this JsonElement element, string path)
     {
         var command = element.At(path);
-        return command.ValueKind == JsonValueKind.Array ? string.Join(' ', Items(command).Select(part => Quoted(Shown(part)))) : Shown(command);
+        return command.ValueKind == JsonValueKind.Array ? ShellQuoting.FormatCommand(Items(command).Select(Shown)) : Shown(command);
     }
 
     /// <summary>A command in one short line; one that was cut ends in dots.</summary>
@@ -73,8 +71,4 @@ internal static class JsonRead
 
     private static JsonElement.ArrayEnumerator Items(JsonElement list) =>
         list.ValueKind == JsonValueKind.Array ? list.EnumerateArray() : default;
-
-    /// <summary>One argument as it is typed in a shell.</summary>
-    internal static string Quoted(string text) =>
-        text.Length > 0 && !text.AsSpan().ContainsAny(NeedsQuotes) ? text : "'" + text.Replace("'", "'\\''", StringComparison.Ordinal) + "'";
 }

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Sessions;
 
@@ -19,16 +20,8 @@ public sealed record StepCommand
     /// <summary>What the kernel gets.</summary>
     public ImmutableArray<string> ExecArgv => Shell ? ["/bin/sh", "-c", Argv[0]] : Argv;
 
-    /// <summary>For people: elements with blanks in quotes. Never executed.</summary>
-    public override string ToString() =>
-        Shell
-            ? Argv[0]
-            : string.Join(
-                ' ',
-                Argv.Select(a =>
-                    a.Length > 0 && !a.AsSpan().ContainsAny(" \t\n'\"") ? a : "'" + a.Replace("'", "'\\''", StringComparison.Ordinal) + "'"
-                )
-            );
+    /// <summary>The script, or the argv as a quoted command line. For display only.</summary>
+    public override string ToString() => Shell ? Argv[0] : ShellQuoting.FormatCommand(Argv);
 
     /// <summary>Same elements, same kind.</summary>
     public bool Equals(StepCommand? other) => other is not null && Shell == other.Shell && Argv.AsSpan().SequenceEqual(other.Argv.AsSpan());

@@ -1,5 +1,6 @@
 using Cavra.Actors.Commands;
 using Cavra.Actors.Inputs.Places;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Inputs;
 
@@ -67,7 +68,7 @@ internal static class ShellInputs
             var name = inputs[i].Name.Replace('.', '_');
             variables[i] = ShellScript.ReservedPrefix + (written == value && name == inputs[i].Name && !isItem ? "" : $"{i + 1}_") + name;
             if (set.Add(variables[i]))
-                prologue.Append(variables[i]).Append("='").Append(written.Replace("'", "'\\''", StringComparison.Ordinal)).Append("'\n");
+                prologue.Append(variables[i]).Append('=').Append(ShellQuoting.QuoteAlways(written)).Append('\n');
         }
 
         // The first line stays the first, because it names the interpreter.

@@ -50,7 +50,8 @@ internal static class StepFields
         {
             Since = FormatLevel.Fourth,
             Get = s => s.Preview?.Command.Argv ?? [],
-            Shown = s => s.Preview is { } preview ? [preview.Command.ToString(), .. preview.Ignore.Select(i => "without lines like " + i)] : [],
+            Shown = s => StepPreview.Describe(s, command => command.ToString()),
+            Bound = s => StepPreview.Describe(s, StepPreview.FormatForDigest),
             Capability = StepPreview.Capability,
         },
         new("retry", StepParts.Retry, StepParts.ReadRetry, StepParts.WriteRetry) { Shown = StepParts.ShownRetry },

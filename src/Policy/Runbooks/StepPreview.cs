@@ -4,6 +4,7 @@ using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.StepConnectors;
 using Cavra.Actors.StepData;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks;
 
@@ -45,6 +46,15 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
                 json.Texts("ignore", preview.Ignore);
             });
     }
+
+    /// <summary>Lists the preview command of a planned step and its ignore patterns.</summary>
+    internal static ImmutableArray<string> Describe(PlannedStep step, Func<StepCommand, string> format) =>
+        step.Preview is { } preview ? [format(preview.Command), .. preview.Ignore.Select(i => "without lines like " + i)] : [];
+
+    /// <summary>Formats a preview command for the step digest. Stored plans and older workers depend on this exact text.</summary>
+    internal static string FormatForDigest(StepCommand command) => command.Shell
+        ? command.Argv[0]
+        : string.Join(' ', command.Argv.Select(a => a.Length > 0 && !a.AsSpan().ContainsAny(" \t\n'\"") ? a : ShellQuoting.QuoteAlways(a)));
 
     /// <summary>The runbook with a step of its own for each preview, before the step that it is for.</summary>
     internal static Runbook Expand(Runbook runbook)

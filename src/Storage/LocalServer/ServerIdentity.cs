@@ -1,3 +1,5 @@
+using Cavra.Actors.Wire;
+
 namespace Cavra.Actors.Storage.LocalServer;
 
 /// <summary>The operating system user that runs the server. PostgreSQL refuses root, so root hands over to a lesser user.</summary>
@@ -37,7 +39,7 @@ internal sealed record ServerIdentity(string UserName, int? UserId, int? GroupId
         if (FindTool("runuser") is { } runuser)
             return [runuser, "-u", UserName, "--", .. argv];
         if (FindTool("su") is { } su)
-            return [su, UserName, "-s", "/bin/sh", "-c", string.Join(' ', argv.Select(Quote))];
+            return [su, UserName, "-s", "/bin/sh", "-c", ShellQuoting.FormatCommand(argv)];
         throw new StorageStartException(
             "server_user_missing",
             "Started as root, and none of setpriv, runuser and su is there to run PostgreSQL as another user. Install util-linux."
@@ -66,6 +68,4 @@ internal sealed record ServerIdentity(string UserName, int? UserId, int? GroupId
 
     private static string? FindTool(string name)
         => ToolDirectories.Select(d => Path.Combine(d, name)).FirstOrDefault(File.Exists);
-
-    private static string Quote(string argument) => "'" + argument.Replace("'", "'\\''", StringComparison.Ordinal) + "'";
 }

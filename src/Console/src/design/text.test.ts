@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import commandLines from './command-lines.json'
 import { clock, commandLine, duration, visible } from './text'
 
 describe('text from outside', () => {
@@ -20,6 +21,10 @@ describe('commandLine', () => {
   it('quotes what a shell would split or read', () => {
     expect(commandLine(['/bin/echo', 'a b', "it's", '$HOME', ''])).toBe(`/bin/echo 'a b' 'it'\\''s' '$HOME' ''`)
     expect(commandLine('echo a | wc')).toBe('echo a | wc')
+  })
+
+  it.each(commandLines)('shows $line as the server and the CLI do', ({ argv, line }) => {
+    expect(commandLine(argv)).toBe(line)
   })
 })
 

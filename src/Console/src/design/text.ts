@@ -19,10 +19,14 @@ const odd = /[\u0000-\u0008\u000B-\u001F\u007F-\u009F\u00AD\u034F\u061C\u115F\u1
 
 /** A command as one could type it: arguments quoted where a shell would need it, so that where each begins and ends can be seen. */
 export function commandLine(command: string | readonly string[]): string {
-  return typeof command === 'string' ? command : command.map(quoted).join(' ')
+  if (typeof command === 'string') return command
+  return command.map((word, index) => (needsQuotes(word, index) ? `'${word.replaceAll("'", `'\\''`)}'` : word)).join(' ')
 }
 
-const quoted = (argument: string) => (/^[\w@%+=:,./-]+$/.test(argument) ? argument : `'${argument.replaceAll("'", `'\\''`)}'`)
+const reservedWords = new Set('case coproc do done elif else esac fi for function if in select then time until while'.split(' '))
+
+// Keep in step with ShellQuoting.cs. Both are tested against command-lines.json.
+const needsQuotes = (word: string, index: number): boolean => !/^[\w@%+=:,./-]+$/.test(word) || (index === 0 && (word.includes('=') || reservedWords.has(word)))
 
 /** `83 ms`, `4.2 s`, `3 min 05 s`, `2 h 10 min`. */
 export function duration(ms: number): string {

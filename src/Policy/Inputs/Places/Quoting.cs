@@ -1,15 +1,12 @@
-using System.Buffers;
 using Cavra.Actors.Commands;
 using Cavra.Actors.Commands.Code;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Inputs.Places;
 
 /// <summary>The quoting rules: how a value is written inside code so that it stays data there.</summary>
 internal static class Quoting
 {
-    private static readonly SearchValues<char> ShellSafe =
-        SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_@%+:,./-");
-
     /// <summary>The rule for a position in a text, or null where no value would stay data.</summary>
     public static Func<string, string>? Of(CodeLanguage language, string text, int position) => IsEscaped(text, position) ? null : language switch
     {
@@ -23,7 +20,7 @@ internal static class Quoting
     public static Func<string, string>? OfShell(ScriptContext context, string text, int position) => IsEscaped(text, position) ? null : context switch
     {
         ScriptContext.Plain => ShellWordOf,
-        ScriptContext.SingleQuoted => SingleQuoted,
+        ScriptContext.SingleQuoted => ShellQuoting.EscapeSingleQuotes,
         ScriptContext.DoubleQuoted => DoubleQuoted,
         _ => null,
     };
@@ -31,11 +28,9 @@ internal static class Quoting
     /// <summary>A backslash or a dollar in front would join with the first character of what is written.</summary>
     private static bool IsEscaped(string text, int position) => position > 0 && text[position - 1] is '\\' or '$';
 
-    /// <summary>One word of a shell; harmless text stays as it is, so that people can read what runs.</summary>
-    public static string ShellWordOf(string value) =>
-        value.Length > 0 && !value.AsSpan().ContainsAnyExcept(ShellSafe) ? value : "'" + SingleQuoted(value) + "'";
-
-    private static string SingleQuoted(string value) => value.Replace("'", "'\\''", StringComparison.Ordinal);
+    /// <summary>Quotes a value as one shell word. An equals sign is quoted too, because the word may start a command.</summary>
+    private static string ShellWordOf(string value) =>
+        value.Contains('=', StringComparison.Ordinal) ? ShellQuoting.QuoteAlways(value) : ShellQuoting.Quote(value);
 
     private static string DoubleQuoted(string value) => Escape(value, c => c is '\\' or '"' or '$' or '`');
 

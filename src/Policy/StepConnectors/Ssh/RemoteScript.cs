@@ -1,5 +1,6 @@
 using Cavra.Actors.Commands;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.StepConnectors.Ssh;
 
@@ -69,7 +70,7 @@ internal static class RemoteScript
     }
 
     /// <summary>One word for a POSIX shell, whatever it holds.</summary>
-    public static string Quoted(string text) => "'" + text.Replace("'", "'\\''", StringComparison.Ordinal) + "'";
+    public static string Quoted(string text) => ShellQuoting.QuoteAlways(text);
 
     private static string WithFolder(string text) => string.Join("\"$cavra_files\"", text.Split(InputFile.Folder).Select(Quoted));
 

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Cavra.Actors.StepConnectors.Host;
+using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Sandbox.Egress;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox.Units;
@@ -167,7 +168,7 @@ internal sealed class ServiceBroker : IAsyncDisposable
             if (!process.HasExited)
             {
                 if (ServiceRequests.Changes(arguments))
-                    GoesOn = "systemctl " + string.Join(' ', arguments);
+                    GoesOn = ShellQuoting.FormatCommand(["systemctl", .. arguments]);
                 process.Kill();
             }
         }

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runbooks.Import.Ansible;
 
@@ -64,7 +65,7 @@ internal static partial class AnsibleWords
             }
             else
             {
-                quoted.Append(text[i] == '\'' ? "'\\''" : text[i].ToString());
+                quoted.Append(ShellQuoting.EscapeSingleQuotes(text[i].ToString()));
             }
         }
 

@@ -1,3 +1,5 @@
+using Cavra.Actors.Wire;
+
 namespace Cavra.Actors.Cli.Runbooks.Import.Awx;
 
 /// <summary>
@@ -28,11 +30,6 @@ internal sealed class AwxProjects(SourceMap export)
         return _folders[(found ?? key, branch)] = new AwxFolder(free, Get(project, branch, free));
     }
 
-    /// <summary>One word of a command that a person runs.</summary>
-    internal static string Word(string text) =>
-        text.Length > 0 && text.All(c => char.IsAsciiLetterOrDigit(c) || "@%+=:,./_-".Contains(c, StringComparison.Ordinal))
-            ? text : $"'{text.Replace("'", "'\\''", StringComparison.Ordinal)}'";
-
     /// <summary>How its files come there.</summary>
     private static string Get(SourceMap? project, string branch, string folder)
     {
@@ -41,8 +38,8 @@ internal sealed class AwxProjects(SourceMap export)
         if (project.Text("scm_type") is not "git") return $"copy them from {address} to {folder}";
         branch = branch.Length > 0 ? branch : project.Text("scm_branch") ?? "";
         // A branch, a tag or a commit.
-        var state = branch.Length > 0 ? $" && git -C {folder} checkout {Word(branch)}" : "";
-        return $"git clone --recurse-submodules {Word(address)} {folder}{state}";
+        var state = branch.Length > 0 ? $" && git -C {folder} checkout {ShellQuoting.Quote(branch)}" : "";
+        return $"git clone --recurse-submodules {ShellQuoting.Quote(address)} {folder}{state}";
     }
 }
 

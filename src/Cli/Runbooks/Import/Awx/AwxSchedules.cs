@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli.Runbooks.Import.Rundeck;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runbooks.Import.Awx;
 
@@ -63,7 +64,7 @@ internal sealed class AwxSchedules(DateTimeOffset now, AwxInventories inventorie
         {
             unknown = "limit";
             if (inventories.Limit(draft, limit) is not { } hosts) return null;
-            text.Append(" --input ").Append(AwxProjects.Word(hosts));
+            text.Append(" --input ").Append(ShellQuoting.Quote(hosts));
         }
 
         var answers = AwxVariables.Read(schedule["extra_data"]);
@@ -80,7 +81,7 @@ internal sealed class AwxSchedules(DateTimeOffset now, AwxInventories inventorie
             List<SourceText?> values = answer.Value is SourceList list && input.Type == "list" ? [.. list.Items.Select(i => i as SourceText)]
                 : [answer.Value as SourceText];
             if (values.Contains(null)) return null;
-            foreach (var value in values) text.Append(" --input ").Append(AwxProjects.Word($"{input.Name}={value!.Text}"));
+            foreach (var value in values) text.Append(" --input ").Append(ShellQuoting.Quote($"{input.Name}={value!.Text}"));
         }
 
         return text.ToString();
