@@ -130,7 +130,10 @@ internal sealed class StepPlanner(CompileRequest request, CheckedInputs given)
             return planned.BlastRadius;
         var isOnHosts = !planned.Hosts.IsDefaultOrEmpty || step.Wave is not null;
         var counted = bounds.Of(isOnHosts ? _changed.Count : 0, PolicyQuestion.Of(planned, request.Profile));
-        return counted > planned.BlastRadius ? counted : planned.BlastRadius;
+        var ofRollback = PolicyQuestion.OfRollback(planned, request.Profile) is { } rollback && !ReadingProof.IsReadOnly(rollback, request.Policy)
+            ? bounds.Of(0, rollback)
+            : BlastRadius.Low;
+        return new[] { planned.BlastRadius, counted, ofRollback }.Max();
     }
 
     /// <summary>Files that its command or its rollback names, and the folder that goes with it.</summary>
@@ -181,7 +184,8 @@ internal sealed class StepPlanner(CompileRequest request, CheckedInputs given)
         planned = planned with { BlastRadius = CountedRadius(planned, step) };
         var own = PolicyEvaluator.Evaluate(PolicyQuestion.Of(planned, request.Profile), request.Policy);
         var decision = own;
-        var back = PolicyQuestion.OfRollback(planned, request.Profile) is { } question ? PolicyEvaluator.Evaluate(question, request.Policy) : null;
+        var rollback = PolicyQuestion.OfRollback(planned, request.Profile);
+        var back = rollback is null ? null : PolicyEvaluator.Evaluate(rollback, request.Policy);
         if (request.Opinions is { } second)
         {
             decision = second.With(decision, planned.Number, isRollback: false);
@@ -191,7 +195,7 @@ internal sealed class StepPlanner(CompileRequest request, CheckedInputs given)
         decision = request.Requirements?.With(decision, planned.Number) ?? decision;
         decision = ReviewedPreview.With(request, planned, step, own, decision);
         var isAsked = back is { TwoKey: true }
-            || (back is { Verdict: Verdict.RequireApproval } && planned.Rollback?.Become is not null && decision.Verdict == Verdict.Allow);
+            || (back is { Verdict: Verdict.RequireApproval } && decision.Verdict == Verdict.Allow && rollback!.IsAsAnother);
         if (back is not null && isAsked && decision.Verdict != Verdict.Deny)
             decision = WithRollback(decision, back);
         var destructive = planned.Destructive || Destroys(decision);

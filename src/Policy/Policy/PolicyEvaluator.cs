@@ -71,6 +71,10 @@ public sealed record PolicyQuestion
         Targets = step.Targets,
     };
 
+    /// <summary>The question for the preview that runs again right before a step, or null without one.</summary>
+    public static PolicyQuestion? OfPreview(PlannedStep step, EnvironmentProfile profile) => step.Preview is null ? null
+        : Of(PreviewCall.Of(step), profile) with { BlastRadius = BlastRadius.Low, Destructive = false, WithoutWayBack = false };
+
     private static ImmutableArray<string> NetworkOf(PlannedStep step) => step.Network.AddRange(StepConnectorTable.Of(step).NetworkOf(step.Hosts));
 
     /// <summary>What a command is on hosts, wherever those are.</summary>
@@ -78,7 +82,11 @@ public sealed record PolicyQuestion
         new() { Profile = EnvironmentProfile.DevFlex, Command = command, IsOnHosts = true };
 
     /// <summary>Whether something of it runs as another account than the one that logs in.</summary>
-    internal bool IsAsAnother => As is not null || (IsOnHosts && CommandAnalyzer.Analyze(this).Commands.Any(c => c.As is not null));
+    public bool IsAsAnother => As is not null || FindSudoAccounts().Any();
+
+    /// <summary>Finds the accounts that sudo or doas in the command's own text switch to on its hosts.</summary>
+    internal IEnumerable<string> FindSudoAccounts() =>
+        IsOnHosts ? CommandAnalyzer.Analyze(this with { As = null }).Commands.Select(c => c.As).OfType<string>() : [];
 
     private static ImmutableArray<string> ProgramsOf(PlannedStep step) =>
         step.Hosts.IsDefaultOrEmpty ? ["sudo"] : [.. step.Hosts.Select(h => h.BecomeMethod).Distinct().Order().Select(m => m.WireName())];

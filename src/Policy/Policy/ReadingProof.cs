@@ -5,7 +5,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Policy;
 
 /// <summary>Whether a step only reads, as far as policy can prove it from the command. What it cannot prove counts as a change.</summary>
-internal static class ReadingProof
+public static class ReadingProof
 {
     // They show nothing of the system. A step of these alone is a note to people, such as `echo "now switch the DNS record"`, and keeps its approval.
     private static readonly FrozenSet<string> SaysOnly =
@@ -19,29 +19,40 @@ internal static class ReadingProof
 
     private static readonly FrozenSet<string> DatabaseClients = FrozenSet.ToFrozenSet(["psql", "mysql", "mariadb", "sqlite3"], StringComparer.Ordinal);
 
-    /// <summary>Whether the step is proven to only read.</summary>
+    /// <summary>Whether the step, its rollback and its preview are all proven to only read.</summary>
     public static bool Holds(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
         // What it keeps leaves the machine, whatever its command does.
         step.Keep.IsDefaultOrEmpty
         && Facts(step, profile, data) is { } facts
         && facts.Commands.Any(c => c.Reads && !SaysOnly.Contains(c.Program));
 
-    /// <summary>The same for a command of which no more is known.</summary>
-    public static bool Reads(StepCommand command, PolicyData data) =>
+    /// <summary>Whether one command of a step is proven to change nothing and runs as the login account.</summary>
+    public static bool IsReadOnly(PolicyQuestion question, PolicyData data) =>
+        question.As is null && Harmless(CommandAnalyzer.Analyze(question.Command), data) is not null;
+
+    /// <summary>The same as <see cref="Holds"/> for a command of which no more is known.</summary>
+    internal static bool Reads(StepCommand command, PolicyData data) =>
         Harmless(CommandAnalyzer.Analyze(command), data) is { } facts && facts.Commands.Any(c => c.Reads && !SaysOnly.Contains(c.Program));
 
     /// <summary>Whether there is nothing to take back of the step.</summary>
-    public static bool ChangesNothing(PlannedStep step, EnvironmentProfile profile, PolicyData data) => Facts(step, profile, data) is not null;
+    internal static bool ChangesNothing(PlannedStep step, EnvironmentProfile profile, PolicyData data) => Facts(step, profile, data) is not null;
 
     /// <summary>
     /// Whether a rollback would have nothing to take back, as whichever account the step acts. That root looks is for people to decide all the same.
     /// </summary>
-    public static bool NeedsNoRollback(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
+    internal static bool NeedsNoRollback(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
         !IsOpen(step) && Harmless(CommandAnalyzer.Analyze(PolicyQuestion.Of(step, profile) with { As = null }), data) is not null;
 
     /// <summary>What a step starts that is proven to change nothing; else null.</summary>
     private static CommandFacts? Facts(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
-        step.Become is not null || IsOpen(step) ? null : Harmless(CommandAnalyzer.Analyze(PolicyQuestion.Of(step, profile).Command), data);
+        step.Become is null && !IsOpen(step) && AreOtherCommandsReadOnly(step, profile, data)
+            ? Harmless(CommandAnalyzer.Analyze(PolicyQuestion.Of(step, profile).Command), data)
+            : null;
+
+    /// <summary>The rollback and the repeated preview run under the step's approval, so they must not change anything either.</summary>
+    private static bool AreOtherCommandsReadOnly(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
+        new[] { PolicyQuestion.OfRollback(step, profile), PolicyQuestion.OfPreview(step, profile) }
+            .All(question => question is null || IsReadOnly(question, data));
 
     /// <summary>Whether the command proves nothing: its author says that it changes something, or the run completes it.</summary>
     private static bool IsOpen(PlannedStep step) =>

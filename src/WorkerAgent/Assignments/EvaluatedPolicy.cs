@@ -32,9 +32,15 @@ public sealed class EvaluatedPolicy(PolicyDataSource data) : IStepPolicy
         var decision = PolicyEvaluator.Evaluate(question, data);
         if (decision.Verdict == Verdict.Deny)
             return decision.Reason;
+        if (!isRollback && PolicyQuestion.OfPreview(step, profile) is { } preview
+            && PolicyEvaluator.Evaluate(preview, data) is { Verdict: Verdict.Deny } denied)
+            return $"the preview of step {step.Number} is denied: {denied.Reason}";
+        if (step.Decision.Rules.Any(rule => rule.Id == RuleHit.Reads) && !ReadingProof.IsReadOnly(question, data))
+            return $"step {step.Number} was approved automatically as read-only, but this worker cannot prove that its "
+                + $"{(isRollback ? "rollback" : "command")} is read-only. Start a new run to request approval.";
         // What people must agree to for its rollback, they agreed to with the step. A single approval of a rollback is nobody's, but for another
         // account.
-        var isUnasked = step.Decision.Verdict == Verdict.Allow && decision.Verdict == Verdict.RequireApproval && step.Rollback?.Become is not null;
+        var isUnasked = step.Decision.Verdict == Verdict.Allow && decision.Verdict == Verdict.RequireApproval && question.IsAsAnother;
         var exceeds = isRollback ? (decision.TwoKey && !step.Decision.TwoKey) || isUnasked
             : PolicyStrictness.Exceeds(decision, step, mode);
         return exceeds ? $"this worker's policy asks for more than was approved: {decision.Reason}" : null;

@@ -45,6 +45,40 @@ public sealed class EvaluatedPolicyTests : IDisposable
             refusal.ShouldNotBeNull().ShouldContain("Not here.");
     }
 
+    [Theory]
+    [InlineData("df", "echo nothing", false, null)]
+    [InlineData("df", "echo nothing", true, null)]
+    [InlineData("df", "touch x", true, "its rollback is read-only")]
+    [InlineData("touch x", "echo nothing", false, "its command is read-only")]
+    public void StepApprovedAsReadOnly_ThatChangesSomething_IsRefused(string command, string rollback, bool isRollback, string? expected)
+    {
+        var planned = StandIn.Step(1, command);
+        var step = planned with
+        {
+            Rollback = new RollbackAction(new StepCommand { Argv = [rollback], Shell = true }, 60, ["failure"]),
+            Decision = planned.Decision with { Rules = [new RuleHit(RuleHit.Reads, "It only reads.")] },
+        };
+
+        var refusal = new EvaluatedPolicy(PolicyDataSource.Open(null, TimeProvider.System)).Refusal(StandIn.Assignment(1, step), step, isRollback);
+
+        if (expected is null)
+            refusal.ShouldBeNull();
+        else
+            refusal.ShouldNotBeNull().ShouldContain(expected);
+    }
+
+    [Fact]
+    public void PreviewThatTheWorkerDenies_RefusesItsStep()
+    {
+        var step = StandIn.Step(1, "echo x") with
+        {
+            Preview = new PlannedPreview(new StepCommand { Argv = ["psql", "-c", "\\! id"] }, [], "steps.preview_1.effect"),
+        };
+
+        new EvaluatedPolicy(PolicyDataSource.Open(null, TimeProvider.System)).Refusal(StandIn.Assignment(1, step), step, isRollback: false)
+            .ShouldNotBeNull().ShouldStartWith("the preview of step 1 is denied");
+    }
+
     /// <summary>Runs of one plan share their steps, and with them what the worker remembers of its judgement.</summary>
     [Fact]
     public void SameStep_UnderOtherDataOrForAnotherTenant_IsJudgedAnew()

@@ -50,7 +50,7 @@ public static class EmergencyJudge
         if (steps.Find(s => s.Irreversible || s.Rollback is null) is { } final)
             return $"Step {final.Number} ({final.Name}) has no rollback, and alone you may only do what can be undone.";
         var facts = new ChangeFacts(plan, change, rule.When.Labels.ToHashSet(StringComparer.Ordinal));
-        foreach (var step in steps)
+        foreach (var step in steps.SelectMany(s => StepAccounts.SplitByAccount(s, plan.EnvironmentProfile)))
         {
             var known = facts.Of(step, reads: false);
             known["now"] = ChangeFacts.Time(change.At, TimeZoneInfo.Utc);

@@ -33,7 +33,9 @@ public static class RequirementJudge
         foreach (var step in plan.Steps.Where(s => s is { Omitted: null, Ask: null }))
         {
             var reads = onlyReads(step);
-            var demands = requirements.Where(r => !reads || r.Reads).Select(r => Of(r, step, reads)).OfType<Demand>().ToImmutableArray();
+            var accounts = StepAccounts.SplitByAccount(step, plan.EnvironmentProfile).ToList();
+            var demands = requirements.Where(r => !reads || r.Reads)
+                .Select(r => accounts.Select(s => Of(r, s, reads)).FirstOrDefault(d => d is not null)).OfType<Demand>().ToImmutableArray();
             if (!demands.IsEmpty)
                 found[step.Number] = demands;
         }
@@ -60,9 +62,11 @@ public static class RequirementJudge
             .Where(r => r is { Approval: null, When.ReadsTime: true } && step.Decision.Rules.All(h => h.Id != r.RuleId)).ToList();
         if (windows.Count == 0 || ReadingProof.Holds(step, plan.EnvironmentProfile, data))
             return null;
-        var facts = new ChangeFacts(plan, change, Labels(windows)).Of(step, reads: false);
-        return windows.Where(r => Holds(r, facts, change.At, out var problem) && problem is null)
-            .Select(r => Demanded(r, facts, data, change, [])?.Hit).FirstOrDefault(h => h is not null);
+        var known = new ChangeFacts(plan, change, Labels(windows));
+        return StepAccounts.SplitByAccount(step, plan.EnvironmentProfile).Select(s => known.Of(s, reads: false))
+            .SelectMany(facts => windows.Where(r => Holds(r, facts, change.At, out var problem) && problem is null)
+                .Select(r => Demanded(r, facts, data, change, [])?.Hit))
+            .FirstOrDefault(h => h is not null);
     }
 
     /// <summary>Whether a step is proven to only read, and so changes nothing that a window protects.</summary>

@@ -1,0 +1,20 @@
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Policy;
+
+/// <summary>Finds the accounts that a step can act as, for conditions on <c>step.as</c>.</summary>
+internal static class StepAccounts
+{
+    /// <summary>
+    /// Returns one copy of the step per account: its own <c>become</c>, its rollback's, and each account that sudo or doas names in its
+    /// command, rollback or preview.
+    /// </summary>
+    public static IEnumerable<PlannedStep> SplitByAccount(PlannedStep step, EnvironmentProfile profile)
+    {
+        PolicyQuestion?[] commands =
+            [PolicyQuestion.Of(step, profile), PolicyQuestion.OfRollback(step, profile), PolicyQuestion.OfPreview(step, profile)];
+        var others = commands.SelectMany(c => c?.FindSudoAccounts() ?? []).Append(step.Rollback?.Become).OfType<string>()
+            .Where(account => account != step.Become).Distinct(StringComparer.Ordinal);
+        return others.Select(account => step with { Become = account }).Prepend(step);
+    }
+}
