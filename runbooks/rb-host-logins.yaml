@@ -21,7 +21,7 @@ steps:
         # The first and the last line say how far the log reaches.
         journalctl --system --quiet --no-pager --output=short-iso --utc 2>/dev/null | head -n 1
         journalctl --system --quiet --no-pager --output=short-iso --utc --since="{{inputs.days}} days ago" \
-          --identifier=sshd --identifier=sshd-session --identifier=sudo --identifier=login
+          --identifier=sshd --identifier=sshd-session --identifier=dropbear --identifier=sudo --identifier=sudo-rs --identifier=login
         echo "$newest"
         exit 0
       fi
@@ -29,7 +29,9 @@ steps:
       for log in /var/log/auth.log* /var/log/secure*; do
         if [ -r "$log" ]; then
           read=yes
-          zgrep -h -E ' (sshd|sshd-session|sudo|login|CRON|crond)(\[[0-9]+\])?: ' "$log"
+          zgrep -a -h -E 'sshd|dropbear|sudo|login|session (opened|closed)|CRON|crond' "$log"
+        elif [ -e "$log" ]; then
+          echo "unreadable log file: $log"
         fi
       done
       if [ -z "$read" ]; then echo "this account may read no log of logins: neither the journal nor a file" >&2; exit 1; fi

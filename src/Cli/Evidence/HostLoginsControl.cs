@@ -42,7 +42,7 @@ internal static class HostLoginsControl
         var command = new Command(
             "audit",
             "List the logins on hosts that no run explains: who, when, from where, for how long. "
-                + "Exit codes: 0 there are none, 1 there are some, 2 wrong usage.") { logs, since, until, zone, proof };
+                + "Exit codes: 0 there are none, 1 there are some or a log could not be read, 2 wrong usage.") { logs, since, until, zone, proof };
         if (!ManagedProgram.IsThis) return command.Acting(context).ByManagedProgram();
         return command.Acting(context, "auditor", async call =>
         {
@@ -75,7 +75,8 @@ internal static class HostLoginsControl
     {
         if (!TimeZoneInfo.TryFindSystemTimeZoneById(zone ?? "UTC", out var known))
             throw new CliFailureException($"'{zone}' is no time zone; write one such as Europe/Berlin.", ExitCodes.Usage);
-        var control = new HostLogins(context.Time.GetUtcNow() + TimeSpan.FromDays(1), known);
+        var now = context.Time.GetUtcNow();
+        var control = new HostLogins(now + TimeSpan.FromDays(1), known) { ReadAt = now };
         LogFiles.Read(context, logs, control);
         return control;
     }
@@ -86,7 +87,7 @@ internal static class HostLoginsControl
         var first = check(new(control.Read) { OnlyOf = HostLogins.ReadingRunbook });
         if (first.Verdict is (Verdict.Intact or Verdict.Unlisted) && !control.HasLogs)
             throw new CliFailureException(
-                $"there is no log to compare with: no run of {HostLogins.ReadingRunbook} is in this time, and no file was named.\n"
+                $"there is no log to compare with: no run of {HostLogins.ReadingRunbook} is in this time, and no file with log lines was named.\n"
                     + $"Let hosts be read: {ThisCommand.Name} run start {HostLogins.ReadingRunbook} --ticket AUDIT-1",
                 ExitCodes.Usage);
         var result = first.Verdict is Verdict.Intact or Verdict.Unlisted ? check(new(control.Take)) : first;

@@ -4,48 +4,65 @@ using Cavra.Actors.Evidence.Verification;
 
 namespace Cavra.Actors.Cli.Evidence;
 
-/// <summary>System logs that people collected: files, also compressed ones, and folders of them.</summary>
+/// <summary>Reads collected system logs: plain or gzip files, and folders of them. Whatever cannot be read is reported to the control.</summary>
 internal static class LogFiles
 {
-    private const int LongestLine = 16 << 10;
+    private const int MaxLineLength = 256 << 10;
+    private const int MaxDepth = 32;
 
-    private static readonly EnumerationOptions Below = new()
-    {
-        RecurseSubdirectories = true,
-        IgnoreInaccessible = false,
-        AttributesToSkip = FileAttributes.ReparsePoint,
-    };
-
-    /// <summary>Gives a control all lines.</summary>
+    /// <summary>Passes the lines of all files to the control.</summary>
     internal static void Read(CliContext context, IReadOnlyList<string> paths, HostLogins control)
     {
+        var visited = new HashSet<string>(StringComparer.Ordinal);
         foreach (var path in paths)
         {
             var full = Path.GetFullPath(path, context.CurrentDirectory);
-            try
-            {
-                if (Directory.Exists(full))
-                {
-                    foreach (var file in Directory.EnumerateFiles(full, "*", Below).Order(StringComparer.Ordinal)) Lines(file, control);
-                }
-                else if (File.Exists(full)) Lines(full, control);
-                else throw new CliFailureException($"there is no file or folder {full}.", ExitCodes.Usage);
-            }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
-            {
-                throw new CliFailureException($"cannot read {full}: {e.Message}", ExitCodes.Usage);
-            }
+            if (!Path.Exists(full)) throw new CliFailureException($"there is no file or folder {full}.", ExitCodes.Usage);
+            ReadPath(full, 0, visited, control);
         }
     }
 
-    private static void Lines(string path, HostLogins control)
+    private static void ReadPath(string path, int depth, HashSet<string> visited, HostLogins control)
+    {
+        try
+        {
+            if (Directory.Exists(path)) ReadFolder(path, depth, visited, control);
+            // Pipes and devices have no length either, and opening one that happens to lie in a folder could block.
+            else if (depth == 0 || new FileInfo(ResolveLink(path)).Length > 0) ReadFile(path, control);
+        }
+        catch (InvalidDataException)
+        {
+            control.ReportUnreadable(path, "the gzip data is damaged or incomplete. Copy the file again.");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            control.ReportUnreadable(path, e.Message);
+        }
+    }
+
+    private static void ReadFolder(string path, int depth, HashSet<string> visited, HostLogins control)
+    {
+        var folder = Path.TrimEndingDirectorySeparator(ResolveLink(path));
+        if (!visited.Add(folder)) return;
+        if (depth == MaxDepth) throw new IOException($"it is more than {MaxDepth} folders deep. Pass it as a separate argument.");
+        foreach (var entry in Directory.GetFileSystemEntries(folder).Order(StringComparer.Ordinal)) ReadPath(entry, depth + 1, visited, control);
+    }
+
+    private static string ResolveLink(string path) => new FileInfo(path).ResolveLinkTarget(returnFinalTarget: true)?.FullName ?? path;
+
+    private static void ReadFile(string path, HostLogins control)
     {
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-        using Stream content = path.EndsWith(".gz", StringComparison.Ordinal) ? new GZipStream(file, CompressionMode.Decompress) : file;
-        using var reader = new StreamReader(content, Encoding.UTF8);
-        foreach (var line in BoundedLines.Of(reader, LongestLine))
-        {
-            if (line is not null) control.Read(line);
-        }
+        using Stream content = IsGzip(file) ? new GZipStream(file, CompressionMode.Decompress) : file;
+        using var reader = new StreamReader(content, Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
+        control.ReadFile(path, BoundedLines.Of(reader, MaxLineLength));
+    }
+
+    private static bool IsGzip(FileStream file)
+    {
+        if (!file.CanSeek) return file.Name.EndsWith(".gz", StringComparison.Ordinal);
+        var isGzip = file.ReadByte() == 0x1f && file.ReadByte() == 0x8b;
+        file.Position = 0;
+        return isGzip;
     }
 }

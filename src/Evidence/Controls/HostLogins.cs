@@ -18,15 +18,24 @@ public sealed class HostLogins : Control
     private static readonly TimeSpan Slack = TimeSpan.FromSeconds(10);
 
     private readonly LoginLog _log;
+    private readonly RunLogReader _runLogs;
     private readonly Dictionary<string, List<(HostLog Host, HostLogin Login)>> _bySerial = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _withoutLog = new(StringComparer.OrdinalIgnoreCase);
     private readonly List<string> _limits = [];
     private int _byTime;
+    private bool _isIndexed;
 
     /// <summary>Begins with no logs.</summary>
     /// <param name="now">The end of the logs: lines without a year are of the last year before.</param>
     /// <param name="zone">The zone of lines that name none.</param>
-    public HostLogins(DateTimeOffset now, TimeZoneInfo zone) => _log = new(now, zone);
+    public HostLogins(DateTimeOffset now, TimeZoneInfo zone)
+    {
+        _log = new(now, zone);
+        _runLogs = new(_log, Slack);
+    }
+
+    /// <summary>When the logs were read. A later login has a wrong time, and is reported because it may belong to the audited period.</summary>
+    public DateTimeOffset? ReadAt { get; init; }
 
     /// <inheritdoc/>
     public override string Name => "host-logins";
@@ -44,43 +53,35 @@ public sealed class HostLogins : Control
     /// <inheritdoc/>
     public override IReadOnlyCollection<string> Limits => _limits;
 
-    /// <summary>Whether any log was read.</summary>
-    public bool HasLogs => _log.Hosts.Count > 0;
+    /// <summary>Whether there was any log, even an unreadable one.</summary>
+    public bool HasLogs => _log.Hosts.Count > 0 || _log.Problems.Any() || _runLogs.FailedHosts.Any();
 
-    /// <summary>Takes a line of a log.</summary>
-    public void Read(string line) => _log.Take(line);
+    /// <summary>Reads a single log line.</summary>
+    public void Read(string line) => _log.Read("log", [line]);
 
-    /// <summary>Takes what a run read of the hosts' logs; other runs are passed over.</summary>
-    public void Read(RunRecord run)
-    {
-        var rest = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var stored in run.Events.Where(e => e.EventType == EventTypes.StepOutput))
-        {
-            using var payload = JsonDocument.Parse(stored.Payload);
-            if (RunStory.Text(payload.RootElement, "chunk_type") != "stdout") continue;
-            var host = RunStory.Text(payload.RootElement, "host");
-            var lines = (rest.GetValueOrDefault(host) + RunStory.Text(payload.RootElement, "data")).Split('\n');
-            foreach (var line in lines[..^1])
-            {
-                // What was printed before this event cannot have happened after it.
-                if (_log.Take(line, host.Length > 0 ? host : null) is not var (log, at)) continue;
-                if (at > stored.CreatedAt + Slack) log.Ahead = at - stored.CreatedAt;
-            }
+    /// <summary>Reads a log file. A null line stands for one that is too long.</summary>
+    public void ReadFile(string name, IEnumerable<string?> lines) => _log.Read(name, lines);
 
-            rest[host] = lines[^1];
-        }
-    }
+    /// <summary>Records a file that could not be read to its end.</summary>
+    public void ReportUnreadable(string name, string reason) => _log.Report($"{name}: {reason}");
+
+    /// <summary>Reads the logs that a run of <see cref="ReadingRunbook"/> printed.</summary>
+    public void Read(RunRecord run) => _runLogs.Read(run);
 
     /// <inheritdoc/>
     public override void End(CheckResult archive)
     {
+        base.End(archive);
+        foreach (var problem in _log.Problems.Where(p => p.At is not { } at || IsWithin(at, archive) || at > ReadAt)) AddUnread(problem.Text);
+        foreach (var problem in _runLogs.FailedHosts) AddUnread(problem);
         foreach (var host in _log.Hosts.OrderBy(h => h.Name, StringComparer.OrdinalIgnoreCase))
         {
-            foreach (var login in host.Logins.Where(l => IsWithin(l, archive)).OrderBy(l => l.At)) Add(Answer(host, login));
+            AddLogins(host, archive);
             Limit(host, archive);
         }
 
-        if (_withoutLog.Count > 0) _limits.Add($"{_withoutLog.Count} hosts that runs acted on, without a log here: {Some(_withoutLog)}");
+        if (_withoutLog.Count > 0)
+            _limits.Add($"{_withoutLog.Count} hosts that runs acted on, without a log here: {string.Join(", ", _withoutLog)}");
         _limits.Add("hosts that neither a run nor a log names, and whatever was removed from a log on its host");
         if (_byTime > 0)
             _limits.Add($"who was behind {_byTime} logins that fit a run by time, account and host alone; certificates tell them apart");
@@ -89,18 +90,7 @@ public sealed class HostLogins : Control
 
     private protected override void Judge(RunStory run)
     {
-        if (_bySerial.Count == 0)
-        {
-            foreach (var host in _log.Hosts)
-            {
-                foreach (var login in host.Logins.Where(l => l.Serial.Length > 0))
-                {
-                    if (!_bySerial.TryGetValue(login.Serial, out var same)) _bySerial[login.Serial] = same = [];
-                    same.Add((host, login));
-                }
-            }
-        }
-
+        if (!_isIndexed) IndexCertificates();
         foreach (var stored in run.Record.Events.Where(e => e.EventType == EventTypes.CertificateIssued)) Certified(run, stored);
         var steps = RunStory.Items(RunStory.Member(run.Record.Policy, "plan"), "steps").ToDictionary(s => s.GetProperty("number").GetInt32());
         foreach (var command in run.Commands)
@@ -114,6 +104,45 @@ public sealed class HostLogins : Control
         }
     }
 
+    private void IndexCertificates()
+    {
+        _isIndexed = true;
+        foreach (var host in _log.Hosts)
+        {
+            foreach (var login in host.Sessions.Logins.Where(l => l.Message.Serial.Length > 0))
+            {
+                if (!_bySerial.TryGetValue(login.Message.Serial, out var same)) _bySerial[login.Message.Serial] = same = [];
+                same.Add((host, login));
+            }
+        }
+    }
+
+    private void AddLogins(HostLog host, CheckResult archive)
+    {
+        foreach (var login in host.Sessions.Logins.SelectMany(SplitOffLaterCommands).OrderBy(l => l.At))
+        {
+            if (IsWithin(login.At, archive) || login.Commands.Exists(c => IsWithin(c.At, archive))) Add(Answer(host, login));
+            else if (login.Cause is null && login.At > ReadAt + Slack)
+                AddUnread($"{Describe(host, login.At, login.Message)} is dated in the future. Pass the log's --zone, or correct the host's clock.");
+        }
+
+        foreach (var (at, session) in host.Sessions.SessionsWithoutLogin.Where(s => IsWithin(s.At, archive)))
+            AddUnread($"{Describe(host, at, session)} has no Accepted line. Set sshd's LogLevel to INFO and pass all of the host's logs.");
+    }
+
+    private static string Describe(HostLog host, DateTimeOffset at, LoginMessage login) =>
+        $"{host.Name}: the login of {login.Account} at {at:yyyy-MM-dd HH:mm:ss} UTC";
+
+    // If the log lacks the end of a run's login, that login must not explain every later sudo command of the same account.
+    private static IEnumerable<HostLogin> SplitOffLaterCommands(HostLogin login)
+    {
+        if (login is not { End: null, Cause.Run: { } run }) return [login];
+        var latestEnd = login.At + (run.Record.Events[^1].CreatedAt - run.At) + Slack;
+        var later = login.Commands.FindAll(c => c.At > latestEnd);
+        login.Commands.RemoveAll(c => c.At > latestEnd);
+        return [login, .. later.Select(HostLogin.CreateForCommand)];
+    }
+
     private static DateTimeOffset EndOf(IReadOnlyList<StoredEvent> events, SentCommand command) => events
         .Where(e => e.EventId > command.Event.EventId && (EventTypes.IsFinal(e.EventType) || (e.StepNumber == command.Step
             && e.EventType is EventTypes.StepCompleted or EventTypes.StepFailed or EventTypes.RollbackCompleted)))
@@ -124,7 +153,7 @@ public sealed class HostLogins : Control
         using var payload = JsonDocument.Parse(stored.Payload);
         foreach (var (host, login) in _bySerial.GetValueOrDefault(RunStory.Text(payload.RootElement, "serial")) ?? [])
         {
-            login.Cause = (run, RunStory.Proof(stored, $"certificate {login.Serial} was signed for this run"));
+            login.Cause = (run, RunStory.Proof(stored, $"certificate {login.Message.Serial} was signed for this run"));
             host.Ahead = login.At - stored.CreatedAt;
         }
     }
@@ -132,28 +161,30 @@ public sealed class HostLogins : Control
     private void Acted(RunStory run, SentCommand command, JsonElement host, DateTimeOffset until)
     {
         var (name, account) = (RunStory.Text(host, "name"), RunStory.Text(host, "user"));
-        var logs = _log.Of(name, RunStory.Text(host, "address")).ToList();
+        var logs = _log.FindHosts(name, RunStory.Text(host, "address")).ToList();
         if (logs.Count == 0) _withoutLog.Add(name);
         // Where runs log in by certificate, no other login is one of theirs.
         if (RunStory.Member(host, "certificate").ValueKind == JsonValueKind.True) return;
-        foreach (var login in logs.SelectMany(l => l.Between(command.Event.CreatedAt - Slack, until + Slack)))
+        foreach (var login in logs.SelectMany(l => l.FindLogins(command.Event.CreatedAt - Slack, until + Slack)))
         {
-            if (login.Cause is not null || login.Certificate.Length > 0 || login.Account != account) continue;
+            if (login.Cause is not null || login.Message.Certificate.Length > 0 || login.Message.Account != account) continue;
+            if (login.Message is { Kind: LoginMessageKind.Login, UsesKey: false }) continue;
             login.Cause = (run, RunStory.Proof(command.Event, $"step {command.Step} acted on {name} as {account} then"));
             _byTime++;
         }
     }
 
-    private static bool IsWithin(HostLogin login, CheckResult archive) =>
-        archive.Archive is not { } range || (login.At >= range.Since && login.At < range.Until);
+    private static bool IsWithin(DateTimeOffset at, CheckResult archive) =>
+        archive.Archive is not { } range || (at >= range.Since && at < range.Until);
 
     private static ControlAnswer Answer(HostLog host, HostLogin login)
     {
-        var words = new StringBuilder($"from {login.From}");
-        if (login.By.Length > 0) words.Append(CultureInfo.InvariantCulture, $" by {login.By}");
+        var message = login.Message;
+        var words = new StringBuilder($"from {message.From}");
+        if (message.Description.Length > 0) words.Append(" by ").Append(message.Description);
         words.Append(login.End is { } end ? $", for {Length(end - login.At)}" : ", its end is not in the log");
-        if (login.Cause is null && login.Certificate.Length > 0) words.Append(CultureInfo.InvariantCulture, $"; its certificate says: {login.Certificate}");
-        foreach (var command in login.Commands) words.Append("; ").Append(command);
+        if (login.Cause is null && message.Certificate.Length > 0) words.Append("; its certificate says: ").Append(message.Certificate);
+        foreach (var command in login.Commands) words.Append("; ").Append(command.Message.Description);
         return new()
         {
             Result = login.Cause is null ? ControlResult.Exception : ControlResult.Held,
@@ -162,7 +193,7 @@ public sealed class HostLogins : Control
             RunbookId = login.Cause?.Run.RunbookId ?? "",
             TicketId = login.Cause?.Run.TicketId ?? "",
             Place = host.Name,
-            RequestedBy = login.Account,
+            RequestedBy = message.Account,
             At = login.At,
             Proofs = login.Cause is { } cause ? [cause.Proof] : [],
         };
@@ -170,8 +201,6 @@ public sealed class HostLogins : Control
 
     private static string Length(TimeSpan time) =>
         time < TimeSpan.FromMinutes(1) ? $"{time.TotalSeconds:0} s" : time < TimeSpan.FromHours(1) ? $"{time.TotalMinutes:0} min" : $"{time.TotalHours:0.0} h";
-
-    private static string Some(SortedSet<string> names) => string.Join(", ", names.Take(20)) + (names.Count > 20 ? ", ..." : "");
 
     private void Limit(HostLog host, CheckResult archive)
     {

@@ -2,52 +2,85 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.Evidence.Logins;
 
-/// <summary>A line of a system log, in any of the forms in which syslog and the journal write them.</summary>
+/// <summary>A line of a system log, in one of the formats that syslog daemons and <c>journalctl</c> write.</summary>
 internal readonly partial record struct LogLine(DateTimeOffset At, bool HasZone, string Host, string Program, string Process, string Text)
 {
-    private static readonly string[] Dated = ["yyyy MMM d HH:mm:ss", "yyyy MMM dd HH:mm:ss"];
+    private const string UnnamedHost = "(unnamed)";
 
-    /// <summary>Reads a line; null when it is none.</summary>
+    private const string Priority =
+        @"<?(?:auth|authpriv|cron|daemon|ftp|kern|lpr|mail|news|syslog|user|uucp|local[0-7])\."
+        + @"(?:emerg|alert|crit|err|error|warn|warning|notice|info|debug)>?\ ";
+
+    private const string Tag = @"(?<program>[^\s:\[]{1,128})(?:\[(?<pid>[0-9]+)\])?:";
+
+    // NUL bytes remain after a crash, byte order marks after files are joined, and record separators come from json-seq.
+    private static readonly char[] Padding = [' ', '\t', '\r', '\0', '\u001e', '\ufeff'];
+
+    /// <summary>Parses a line; returns null if its format is unknown.</summary>
     /// <param name="line">The line.</param>
-    /// <param name="before">Lines without a year are of the last year before this time.</param>
-    /// <param name="zone">The zone of times that name none.</param>
-    public static LogLine? Read(string line, DateTimeOffset before, TimeZoneInfo zone)
+    /// <param name="before">A timestamp without a year is placed in the last year before this time.</param>
+    /// <param name="zone">The zone of timestamps that state none.</param>
+    public static LogLine? Parse(string line, DateTimeOffset before, TimeZoneInfo zone)
     {
-        if (Form().Match(line) is not { Success: true } match) return null;
-        var (time, hasZone) = (match.Groups["time"].Value, true);
-        if (!char.IsAsciiDigit(time[0]))
-        {
-            hasZone = false;
-            if (Local(time, before, zone) is not { } local) return null;
-            return Of(local);
-        }
-
-        return DateTimeOffset.TryParse(time, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var at) ? Of(at) : null;
-
-        LogLine Of(DateTimeOffset moment) => new(moment.ToUniversalTime(), hasZone, Part("host"), Part("program"), Part("pid"), Part("text"));
-
-        string Part(string name) => match.Groups[name].Value;
+        line = line.Trim(Padding);
+        if (line.StartsWith('{')) return ParseJournalEntry(line);
+        if (LogTimestamp.Parse(line, before, zone) is not { } time || Header().Match(line, time.Length) is not { Success: true } match) return null;
+        var (groups, text) = (match.Groups, line[(match.Index + match.Length)..]);
+        return Create(time.At, time.HasZone, groups["host"].Value, groups["program"].Value, groups["pid"].Value, text);
     }
 
-    private static DateTimeOffset? Local(string time, DateTimeOffset before, TimeZoneInfo zone)
-    {
-        var year = TimeZoneInfo.ConvertTime(before, zone).Year;
-        // A leap day exists only in one of them.
-        foreach (var candidate in new[] { year, year - 1 })
-        {
-            var text = $"{candidate} {time.Replace("  ", " ", StringComparison.Ordinal)}";
-            if (!DateTime.TryParseExact(text, Dated, CultureInfo.InvariantCulture, DateTimeStyles.None, out var local)) continue;
-            var at = new DateTimeOffset(local, zone.GetUtcOffset(local));
-            if (at <= before) return at;
-        }
+    /// <summary>Whether a line is blank or a remark by <c>journalctl</c>, such as <c>-- No entries --</c>.</summary>
+    public static bool IsFiller(string line) => line.AsSpan().Trim(Padding) is [] or ['-', '-', ' ', .., ' ', '-', '-'];
 
-        return null;
+    private static LogLine Create(DateTimeOffset at, bool hasZone, string host, string program, string process, string text)
+    {
+        // rsyslog escapes a trailing carriage return as #015.
+        text = text.Trim(Padding);
+        if (text.EndsWith("#015", StringComparison.Ordinal)) text = text[..^4];
+        program = program[(program.LastIndexOf('/') + 1)..];
+        // Old versions of PAM log under the tag "sshd(pam_unix)".
+        if (program.Split('(') is [var service, "pam_unix)"]) (program, text) = (service, $"pam_unix({service}:session): {text}");
+        return new(at, hasZone, host is "" or "-" ? UnnamedHost : host, program, process == "-" ? "" : process, text);
     }
+
+    private static LogLine? ParseJournalEntry(string line)
+    {
+        try
+        {
+            using var document = JsonDocument.Parse(line);
+            var entry = document.RootElement;
+            if (!long.TryParse(GetField(entry, "__REALTIME_TIMESTAMP"), NumberStyles.None, CultureInfo.InvariantCulture, out var microseconds))
+                return null;
+            var at = DateTimeOffset.UnixEpoch.AddTicks(checked(microseconds * TimeSpan.TicksPerMicrosecond));
+            var program = GetField(entry, "SYSLOG_IDENTIFIER") ?? GetField(entry, "_COMM") ?? "";
+            var process = GetField(entry, "_PID") ?? GetField(entry, "SYSLOG_PID") ?? "";
+            return Create(at, hasZone: true, GetField(entry, "_HOSTNAME") ?? "", program, process, GetField(entry, "MESSAGE") ?? "");
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException or FormatException or ArgumentException or OverflowException)
+        {
+            return null;
+        }
+    }
+
+    // journalctl writes a field that is not printable UTF-8 as an array of bytes, and one that is too long as null.
+    private static string? GetField(JsonElement entry, string name) => !entry.TryGetProperty(name, out var value) ? null : value.ValueKind switch
+    {
+        JsonValueKind.String => value.GetString(),
+        JsonValueKind.Number => value.GetRawText(),
+        JsonValueKind.Array => Encoding.UTF8.GetString([.. value.EnumerateArray().Select(b => b.GetByte())]),
+        _ => null,
+    };
 
     [GeneratedRegex(
-        @"^(?:<\d{1,3}>)?(?:1 )?(?<time>\d{4}-\d\d-\d\dT[\d:.,]+(?:Z|[+-]\d\d:?\d\d)?|[A-Z][a-z]{2} [ \d]\d \d\d:\d\d:\d\d) (?<host>\S{1,255}) "
-            + @"(?:(?<program>[\w./()-]{1,64})(?:\[(?<pid>\d+)\])?: |(?<program>\S{1,64}) (?<pid>\S{1,16}) \S+ (?:-|\[[^\]]*\]) )(?<text>.*)$",
-        RegexOptions.CultureInvariant,
+        $$"""
+        \G(?:
+            (?:{{Priority}})?{{Tag}}\ (?!\S+\[[0-9]+\]:)                                     # no host: syslogd -S, OpenWrt
+          | (?:{{Priority}})?(?<host>\S{1,255})\s+(?:{{Priority}})?{{Tag}}                   # traditional, BusyBox, BSD, journalctl
+          | (?<host>\S{1,255})\ (?<program>\S{1,128})\ (?<pid>\S{1,128})\ \S+\               # RFC 5424
+            (?:-|(?:\[(?:[^\]"]|"(?:[^"\\]|\\.)*")*\])+)(?:\ |$)
+        )(?:\ ?\[ID\ [0-9]+\ [a-z0-9.]+\])?                                                  # Solaris
+        """,
+        RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace,
         1000)]
-    private static partial Regex Form();
+    private static partial Regex Header();
 }

@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using Cavra.Actors.Cli.Tests.StandIn;
 using Cavra.Actors.Evidence.Tests;
 
@@ -64,6 +65,50 @@ public sealed class EvidenceControlTests : IDisposable
         _cli.Out.ShouldContain("web-1  root:  from 10.0.0.9 by password");
         (await Ask("host-logins", archive, "logs", "--zone", "Mars")).ShouldBe(2);
         (await Ask("host-logins", archive, "absent")).ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task HostLogins_FollowsLinks_AndRecognizesGzipByContent()
+    {
+        const string Login = "2026-02-20T02:30:00Z web-1 sshd[1]: Accepted password for root from 10.0.0.9 port 1 ssh2\r\n";
+        _cli.File("logs/auth.log", "\ufeff2026-02-20T02:40:00Z web-1 sshd[1]: Disconnected from user root 10.0.0.9 port 1\r\n");
+        await File.WriteAllBytesAsync(Path("compressed"), Compress(Login));
+        File.CreateSymbolicLink(Path("logs/auth.log.1"), Path("compressed"));
+        Directory.CreateSymbolicLink(Path("logs/loop"), Path("logs"));
+
+        (await Ask("host-logins", await Archive("anna"), "logs")).ShouldBe(1, _cli.Error);
+
+        _cli.Out.ShouldContain("from 10.0.0.9 by password, for 10 min");
+        _cli.Out.ShouldNotContain("Not read");
+    }
+
+    [Fact]
+    public async Task HostLogins_ReportsEachUnreadFileAndLine_InTextJsonAndExitCode()
+    {
+        const string Harmless = "2026-02-20T02:30:00Z web-1 CRON[1]: x\n";
+        var archive = await Archive("anna");
+        _cli.File("logs/a", Harmless + "2026-02-20T02:31:00Z web-1 sshd[1]: Accepted something new\n" + new string('x', 300_000));
+        _cli.File("logs/b", "not a log\n");
+        await File.WriteAllBytesAsync(Path("logs/c.gz"), Compress(Harmless)[..^10]);
+        _cli.File("logs/d", "2999-01-01T00:00:00Z web-1 sshd[1]: Accepted password for root from 10.0.0.9 port 1 ssh2\n");
+        _cli.File("logs/empty", "");
+
+        (await Ask("host-logins", archive, "logs", "-o", "json")).ShouldBe(1, _cli.Error);
+        using var result = System.Text.Json.JsonDocument.Parse(_cli.Out);
+        result.RootElement.GetProperty("answer").GetString().ShouldBe("no");
+        result.RootElement.GetProperty("not_read").EnumerateArray().Select(p => p.GetString()!.Split(": ")[0])
+            .ShouldBe([Path("logs/a:2"), Path("logs/a:3"), Path("logs/b"), Path("logs/c.gz"), "web-1"]);
+
+        (await Ask("host-logins", archive, "logs/b")).ShouldBe(1, _cli.Error);
+        _cli.Out.ShouldContain("Not read: " + Path("logs/b"));
+        _cli.Out.ShouldNotContain("YES");
+    }
+
+    private static byte[] Compress(string text)
+    {
+        using var bytes = new MemoryStream();
+        using (var gzip = new GZipStream(bytes, CompressionMode.Compress)) gzip.Write(Given.Utf8(text));
+        return bytes.ToArray();
     }
 
     private Task<int> Ask(params string[] words) =>

@@ -1,0 +1,45 @@
+namespace Cavra.Actors.Evidence.Logins;
+
+/// <summary>The log of one host. Lines can arrive twice and in any order, because logs are rotated and read again every day.</summary>
+internal sealed class HostLog(string name)
+{
+    private readonly Dictionary<(long Second, LoginMessage Message), DateTimeOffset> _events = [];
+    private LoginSessions? _sessions;
+
+    /// <summary>The name that the host uses for itself.</summary>
+    public string Name { get; } = name;
+
+    /// <summary>The time of its first line.</summary>
+    public DateTimeOffset First { get; private set; } = DateTimeOffset.MaxValue;
+
+    /// <summary>The time of its last line.</summary>
+    public DateTimeOffset Last { get; private set; } = DateTimeOffset.MinValue;
+
+    /// <summary>By how much its clock is ahead of the runs'; null when nothing shows it.</summary>
+    public TimeSpan? Ahead { get; set; }
+
+    /// <summary>Its sessions. Use this only after all lines were added.</summary>
+    public LoginSessions Sessions => _sessions ??= new(
+        _events.OrderBy(e => e.Key.Second).ThenBy(e => e.Key.Message.Kind).ThenBy(e => e.Value).Select(e => new LoginEvent(e.Value, e.Key.Message)));
+
+    /// <summary>Adds an event; returns false for a duplicate. Formats differ in precision, so times are compared by the second.</summary>
+    public bool TryAdd(DateTimeOffset at, LoginMessage message) => _events.TryAdd((at.ToUnixTimeSeconds(), message), at);
+
+    /// <summary>Extends the period that the log covers.</summary>
+    public void ExtendTo(DateTimeOffset at) => (First, Last) = (at < First ? at : First, at > Last ? at : Last);
+
+    /// <summary>Finds the logins in a period by binary search: there can be many logins and many steps.</summary>
+    public IEnumerable<HostLogin> FindLogins(DateTimeOffset from, DateTimeOffset until)
+    {
+        var logins = Sessions.Logins;
+        var (low, high) = (0, logins.Count);
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            if (logins[middle].At < from) low = middle + 1;
+            else high = middle;
+        }
+
+        for (var index = low; index < logins.Count && logins[index].At <= until; index++) yield return logins[index];
+    }
+}
