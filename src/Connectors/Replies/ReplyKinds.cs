@@ -16,11 +16,19 @@ internal sealed class JiraComment : IConnectorKind
         var issue = ReplyText.RecordOf(notice, Type) ?? (IsKey(notice.Text("ticket_id")) ? notice.Text("ticket_id") : null);
         if (issue is null) return null;
         var comments = connector.Below($"{issue}/comment");
-        return new(NoticeJson.Write(json => json.WriteString("body", JiraMarkup.Literal(text))), [])
+        return new(NoticeJson.Write(json => WriteInternalComment(json, text)), [])
         {
             Url = comments,
             Written = new(new Uri(comments, "?orderBy=-created&maxResults=50"), ReplyText.Mark(notice)),
         };
+    }
+
+    // Jira Service Management shows comments to customers unless this property is set. Other projects ignore it.
+    private static void WriteInternalComment(Utf8JsonWriter json, string text)
+    {
+        json.WriteString("body", JiraMarkup.Literal(text));
+        json.WritePropertyName("properties");
+        json.WriteRawValue("""[{"key":"sd.public.comment","value":{"internal":true}}]""");
     }
 
     // PROJECT-7

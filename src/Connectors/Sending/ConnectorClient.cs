@@ -83,8 +83,7 @@ public sealed class ConnectorClient : IDisposable
             if (isRepeat && request.Written is { } written && await IsWritten(connector, written, bound.Token))
                 return new DeliveryOutcome(true, 200, null, MayRetry: false);
             using var message = Message(connector, request);
-            if (connector.Client is { } client) message.Headers.TryAddWithoutValidation(
-                "Authorization", "Bearer " + await _tokens.Get(client, bound.Token));
+            await AddAccessTokenAsync(message, connector, bound.Token);
             using var response = await _http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, bound.Token);
             if (connector.Client is null || response.StatusCode != HttpStatusCode.Unauthorized) return Judge(response);
             // Withdrawn before its end: the next attempt has another.
@@ -145,6 +144,10 @@ public sealed class ConnectorClient : IDisposable
         {
             return new(null, $"{connector.Name} cannot be reached");
         }
+        catch (AccessTokenException e)
+        {
+            return new(null, $"{connector.Name} could not sign in: {e.Message}");
+        }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException)
         {
             return new(null, $"the answer of {connector.Name} is no change record");
@@ -169,10 +172,27 @@ public sealed class ConnectorClient : IDisposable
 
     private async Task<HttpResponseMessage> Look(ConnectorSettings connector, Uri url, CancellationToken cancellationToken)
     {
+        var response = await GetAsync(connector, url, cancellationToken);
+        if (connector.Client is not { } client || response.StatusCode != HttpStatusCode.Unauthorized) return response;
+        // The cached token may have been revoked. A lookup is safe to repeat, and a run may be waiting for it.
+        response.Dispose();
+        _tokens.Forget(client);
+        return await GetAsync(connector, url, cancellationToken);
+    }
+
+    private async Task AddAccessTokenAsync(HttpRequestMessage message, ConnectorSettings connector, CancellationToken cancellationToken)
+    {
+        if (connector.Client is { } client)
+            message.Headers.TryAddWithoutValidation("Authorization", "Bearer " + await _tokens.Get(client, cancellationToken));
+    }
+
+    private async Task<HttpResponseMessage> GetAsync(ConnectorSettings connector, Uri url, CancellationToken cancellationToken)
+    {
         using var message = new HttpRequestMessage(HttpMethod.Get, url);
         message.Headers.UserAgent.ParseAdd("cavra-actors/0.1");
         message.Headers.Accept.ParseAdd("application/json");
         foreach (var (name, value) in connector.Headers.Concat(Credentials(connector))) message.Headers.TryAddWithoutValidation(name, value);
+        await AddAccessTokenAsync(message, connector, cancellationToken);
         return await _http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
     }
 

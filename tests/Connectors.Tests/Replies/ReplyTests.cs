@@ -1,4 +1,9 @@
+using System.Net;
 using Cavra.Actors.Testing.Receivers;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Connectors.Tests.Replies;
 
@@ -66,6 +71,43 @@ public sealed class ReplyTests : IAsyncLifetime
         jira.Kind.Render(jira, Notice("approval.requested", "OPS-7", null)).ShouldNotBeNull();
         jira.Kind.Render(jira, Notice("approval.requested", "OPS-7", null, escalatedFrom: "appr-7-1")).ShouldBeNull();
         jira.Kind.Render(jira, Notice("worker.lost", "OPS-7", null)).ShouldBeNull();
+    }
+
+    [Fact]
+    public async Task OAuthToken_IsSentWithLookups_AndRenewedWhenItWasRevoked()
+    {
+        var tokens = new Queue<string>(["revoked", TicketSystems.Token]);
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.ConfigureKestrel(k => k.Listen(IPAddress.Loopback, 0));
+        await using var standIn = builder.Build();
+        standIn.MapPost("/token", () => tokens.TryDequeue(out var token) ? Results.Json(new { access_token = token }) : Results.BadRequest());
+        await standIn.StartAsync(TestContext.Current.CancellationToken);
+        var application = new ClientCredentials(new(standIn.Urls.Single() + "/token"), "id", "secret", "api");
+        var connector = Connector("servicenow") with { Token = null, Client = application };
+        var guard = new EgressGuard([_systems.Target, application.TokenUrl.Authority]);
+        using var client = new ConnectorClient(guard, TimeSpan.FromSeconds(20), TimeProvider.System);
+        var request = connector.Kind.Render(connector, Notice("session.failed", "INC0010001", null))!;
+
+        (await client.Change(connector, "CHG0030001", default)).Problem.ShouldBeNull();
+        (await client.Send(connector, request, default)).Error.ShouldBeNull();
+        (await client.Send(connector, request, default, isRepeat: true)).Error.ShouldBeNull();
+
+        _systems.Records[SysId].ShouldHaveSingleItem();
+        var refused = await client.Change(connector with { Client = application with { Id = "other" } }, "CHG0030001", default);
+        refused.Problem.ShouldBe("c could not sign in: the token endpoint answered 400");
+    }
+
+    [Fact]
+    public void JiraComment_IsInternal()
+    {
+        var jira = Connector("jira");
+
+        using var body = JsonDocument.Parse(jira.Kind.Render(jira, Notice("session.failed", "OPS-7", null))!.Body);
+
+        var property = body.RootElement.GetProperty("properties").EnumerateArray().ShouldHaveSingleItem();
+        property.GetProperty("key").GetString().ShouldBe("sd.public.comment");
+        property.GetProperty("value").GetProperty("internal").GetBoolean().ShouldBeTrue();
     }
 
     private async Task<DeliveryOutcome> Send(ConnectorSettings connector, string ticket, string? alert, bool isRepeat)
