@@ -8,7 +8,10 @@ namespace Cavra.Actors.Cli.OnCall;
 internal static class OnCallCommand
 {
     internal static Command Create(CliContext context) =>
-        new Command("on-call", "Who is on call now, by the schedules that quorums name.").Acting(context, "viewer", async call =>
+        new Command("on-call", "Who is on call now, by the schedules that quorums name.")
+        {
+            OnCallCheck.Create(context),
+        }.Acting(context, "viewer", async call =>
         {
             var page = await call.Api.GetAsync("/api/v1/on-call", call.Stop);
             if (call.Printer.WroteJson(page)) return ExitCodes.Ok;

@@ -39,5 +39,5 @@ internal sealed class LastKnownShifts(string folder)
 
     // Tenants have free names.
     private string FileOf(OnCallSource source) =>
-        Path.Combine(folder, $"{Uri.EscapeDataString(source.Tenant)} {source.Name} {Uri.EscapeDataString(source.Pagerduty!)}.json");
+        Path.Combine(folder, $"{Uri.EscapeDataString(source.Tenant)} {source.Name} {Uri.EscapeDataString(source.PagerDuty!.Id)}.json");
 }

@@ -5,6 +5,8 @@ using Cavra.Actors.OnCall;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Settings;
+using Cavra.Actors.Subjects;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Silo.OnCall;
@@ -13,7 +15,8 @@ namespace Cavra.Actors.Silo.OnCall;
 /// Keeps the schedules in memory. The file is read again when it changes, PagerDuty each minute and for a week ahead. What cannot be read leaves the
 /// last known schedule in force, also over a restart, and says so.
 /// </summary>
-internal sealed partial class OnCallSchedules(SiloSettings settings, SiloPlace place, WallClock clock, ILogger<OnCallSchedules> log)
+internal sealed partial class OnCallSchedules(
+    SiloSettings settings, SiloPlace place, WallClock clock, HostListening listening, IServiceProvider services, ILogger<OnCallSchedules> log)
     : RepeatedWork(TimeSpan.FromMinutes(1), clock.Time), IOnCallSchedules
 {
     private static readonly TimeSpan Ahead = TimeSpan.FromDays(7);
@@ -31,7 +34,7 @@ internal sealed partial class OnCallSchedules(SiloSettings settings, SiloPlace p
     {
         if (_known.IsEmpty) return [];
         var now = clock.Time.GetUtcNow();
-        var duties = _known.Where(k => k.Source.Tenant == tenant.Value && k.At(now).Any(s => s.Person == person));
+        var duties = _known.Where(k => k.Source.Tenant == tenant.Value && k.At(now).Any(s => k.IsPerson(s.Person, person)));
         return [.. duties.Select(k => OnCallRole.Of(k.Source.Name))];
     }
 
@@ -49,6 +52,7 @@ internal sealed partial class OnCallSchedules(SiloSettings settings, SiloPlace p
                     Problem = k.Problem ?? _fileProblem,
                 };
             }),
+            .. FindMisspelled(tenant),
         ];
     }
 
@@ -87,15 +91,56 @@ internal sealed partial class OnCallSchedules(SiloSettings settings, SiloPlace p
             _fileProblem = e.Message;
         }
 
-        foreach (var known in _known.Where(k => k.Source.Pagerduty is not null)) await Ask(known, cancellationToken);
+        foreach (var known in _known.Where(k => k.Source.PagerDuty is not null)) await Ask(known, cancellationToken);
         NotePeople();
     }
 
-    public override Task Look(CancellationToken cancellationToken) => Refresh(cancellationToken);
+    public override async Task Look(CancellationToken cancellationToken)
+    {
+        await Refresh(cancellationToken);
+        // The directory is loaded by then.
+        await listening.Since.WaitAsync(cancellationToken);
+        foreach (var known in _known.Where(k => !k.IsTenantChecked))
+        {
+            known.IsTenantChecked = true;
+            if (!HasPeople(known.Source.Tenant)) LogUnknownTenant(known.Source.Name, known.Source.Tenant, settings.OnCall!);
+        }
+    }
 
     protected override void Failed(Exception error, bool isFirst)
     {
         if (isFirst) LogFile(settings.OnCall!, error.Message);
+    }
+
+    // Resolved late because the directory depends on this service.
+    private bool HasPeople(string tenant) => !services.GetRequiredService<ISubjectDirectory>().Subjects(new(tenant)).IsEmpty;
+
+    /// <summary>Reports schedules whose tenant differs only in case, unless that tenant exists. They put nobody on call.</summary>
+    private IEnumerable<OnCallNow> FindMisspelled(TenantId tenant) => _known.Select(k => k.Source)
+        .Where(s => s.Tenant != tenant.Value && s.Tenant.Equals(tenant.Value, StringComparison.OrdinalIgnoreCase) && !HasPeople(s.Tenant))
+        .Where(s => !_known.Any(k => (k.Source.Tenant, k.Source.Name) == (tenant.Value, s.Name)))
+        .Select(s => new OnCallNow(s.Name, [], null, null)
+        {
+            Problem = $"the on-call file has the tenant \"{s.Tenant}\", but tenants are case-sensitive; write \"{tenant.Value}\"",
+        });
+
+    private async Task<ImmutableArray<OnCallShift>> ReadPagerDutyAsync(Known known, DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        var source = known.Source.PagerDuty!;
+        if (await _pagerDuty.ReadOnCallsAsync(source, now, now + Ahead, cancellationToken) is { IsEmpty: false } shifts) return shifts;
+        try
+        {
+            return await _pagerDuty.ReadScheduleAsync(source, now, now + Ahead, cancellationToken);
+        }
+        catch (OnCallException e)
+        {
+            // PagerDuty has just said that nobody is on call, so older shifts must not stay in force.
+            (known.Shifts, known.ReadAt) = ([], now);
+            _kept.Save(known.Source, new(now, []));
+            throw new OnCallException(
+                $"PagerDuty lists no on-calls for {source.Id}, and reading the schedule failed: {e.Message}. "
+                    + "Check the ID and the key's permissions, or add the schedule to an escalation policy");
+        }
     }
 
     private async Task Ask(Known known, CancellationToken cancellationToken)
@@ -103,7 +148,7 @@ internal sealed partial class OnCallSchedules(SiloSettings settings, SiloPlace p
         var now = clock.Time.GetUtcNow();
         try
         {
-            var shifts = await _pagerDuty.Read(known.Source, now, now + Ahead, cancellationToken);
+            var shifts = await ReadPagerDutyAsync(known, now, cancellationToken);
             if (known.Problem is not null) LogAnswers(known.Source.Name, known.Source.Tenant);
             (known.Shifts, known.ReadAt, known.Problem) = (shifts, now, null);
             _kept.Save(known.Source, new(now, shifts));
@@ -118,17 +163,19 @@ internal sealed partial class OnCallSchedules(SiloSettings settings, SiloPlace p
     private void Take(string path)
     {
         var written = File.GetLastWriteTimeUtc(path);
-        var sources = OnCallSource.Read(path);
+        var file = OnCallFile.Load(path);
+        if (!file.Errors.IsEmpty) throw new OnCallException(string.Join(' ', file.Errors));
+        foreach (var warning in file.Warnings) LogFileWarning(path, warning);
         var now = clock.Time.GetUtcNow();
-        _known = [.. sources.Select(source => Begin(source, now))];
+        _known = [.. file.Schedules.Select(source => Begin(source, now))];
         _fileTime = written;
         NotePeople();
     }
 
     private Known Begin(OnCallSource source, DateTimeOffset now)
     {
-        if (source.Pagerduty is null) return new(source) { Shifts = source.Written, ReadAt = now };
-        if (_known.FirstOrDefault(k => k.Source.IsSame(source)) is { } same)
+        if (source.PagerDuty is null) return new(source) { Shifts = source.Shifts, ReadAt = now };
+        if (_known.FirstOrDefault(k => k.IsSameSchedule(source)) is { } same)
             return new(source) { Shifts = same.Shifts, ReadAt = same.ReadAt, Problem = same.Problem };
         return _kept.Load(source) is { } last ? new(source) { Shifts = last.Shifts, ReadAt = last.ReadAt } : new(source);
     }
@@ -153,17 +200,30 @@ internal sealed partial class OnCallSchedules(SiloSettings settings, SiloPlace p
     [LoggerMessage(2239, LogLevel.Information, "the on-call schedule {Schedule} of {TenantId} answers again")]
     private partial void LogAnswers(string schedule, string tenantId);
 
+    [LoggerMessage(2615, LogLevel.Warning, "on-call file {Path}: {Problem}")]
+    private partial void LogFileWarning(string path, string problem);
+
+    [LoggerMessage(2616, LogLevel.Warning, "on-call schedule {Schedule}: nobody from tenant {TenantId} has signed in; check its spelling in {Path}")]
+    private partial void LogUnknownTenant(string schedule, string tenantId, string path);
+
     /// <summary>A schedule as it was read last.</summary>
     private sealed class Known(OnCallSource source)
     {
-        private readonly OnCallRotation? _turns = source.Turns;
-
         public OnCallSource Source { get; } = source;
         public ImmutableArray<OnCallShift> Shifts { get; set; } = [];
         public DateTimeOffset? ReadAt { get; set; }
         public string? Problem { get; set; }
+        public bool IsTenantChecked { get; set; }
+
+        public bool IsSameSchedule(OnCallSource other) =>
+            (Source.Tenant, Source.Name, Source.PagerDuty?.Id) == (other.Tenant, other.Name, other.PagerDuty?.Id);
+
+        // Subjects are case-sensitive, except for the e-mail addresses that PagerDuty supplies.
+        public bool IsPerson(string listed, string subject) =>
+            listed == subject
+            || (Source.PagerDuty is not null && listed.Contains('@', StringComparison.Ordinal) && Ascii.EqualsIgnoreCase(listed, subject));
 
         public IEnumerable<OnCallShift> At(DateTimeOffset now) =>
-            _turns is null ? Shifts.Where(s => s.Holds(now)) : _turns.At(now) is { } turn ? [turn] : [];
+            Source.Rotation is not { } rotation ? Shifts.Where(s => s.Holds(now)) : rotation.At(now) is { } turn ? [turn] : [];
     }
 }

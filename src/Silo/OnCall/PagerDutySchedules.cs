@@ -5,7 +5,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Silo.OnCall;
 
-/// <summary>Reads on-calls by PagerDuty's REST API (<c>GET /oncalls</c>), bounded in size, pages and time, without redirects.</summary>
+/// <summary>Reads shifts from PagerDuty's REST API, bounded in size, pages and time, without redirects.</summary>
 internal sealed class PagerDutySchedules : IDisposable
 {
     private const int PageSize = 100;
@@ -27,29 +27,49 @@ internal sealed class PagerDutySchedules : IDisposable
         MaxResponseContentBufferSize = 4 << 20,
     };
 
-    /// <summary>The shifts of a schedule between two instants.</summary>
-    /// <exception cref="OnCallException">They could not be had.</exception>
-    public async Task<ImmutableArray<OnCallShift>> Read(
-        OnCallSource source, DateTimeOffset since, DateTimeOffset until, CancellationToken cancellationToken)
+    /// <summary>Reads the shifts that escalation policies use (<c>GET /oncalls</c>). The result is empty if no policy uses the schedule.</summary>
+    /// <exception cref="OnCallException">The request failed.</exception>
+    public Task<ImmutableArray<OnCallShift>> ReadOnCallsAsync(
+        PagerDutySource source, DateTimeOffset since, DateTimeOffset until, CancellationToken cancellationToken) => TranslateErrorsAsync(async () =>
+    {
+        var shifts = new HashSet<OnCallShift>();
+        for (var page = 0; page < MaxPages; page++)
+        {
+            var query = $"/oncalls?schedule_ids[]={Uri.EscapeDataString(source.Id)}&include[]=users"
+                + $"&limit={PageSize}&offset={page * PageSize}&{FormatRange(since, until)}";
+            using var answer = await GetAsync(source, query, cancellationToken);
+            // A schedule in several escalation policies has each shift as often.
+            foreach (var item in answer.RootElement.GetProperty("oncalls").EnumerateArray())
+                shifts.Add(ReadShift(item, item.GetProperty("user"), source, since));
+            var isLast = !answer.RootElement.TryGetProperty("more", out var more) || more.ValueKind != JsonValueKind.True;
+            if (isLast) return shifts;
+        }
+
+        throw new OnCallException($"PagerDuty has more than {MaxPages * PageSize} shifts");
+    }, cancellationToken);
+
+    /// <summary>Reads the shifts from the schedule itself (<c>GET /schedules/{id}</c>), including overrides.</summary>
+    /// <exception cref="OnCallException">The request failed.</exception>
+    public Task<ImmutableArray<OnCallShift>> ReadScheduleAsync(
+        PagerDutySource source, DateTimeOffset since, DateTimeOffset until, CancellationToken cancellationToken) => TranslateErrorsAsync(async () =>
+    {
+        var (path, range) = ("/schedules/" + Uri.EscapeDataString(source.Id), FormatRange(since, until));
+        using var answer = await GetAsync(source, $"{path}?overflow=true&{range}", cancellationToken);
+        var entries = answer.RootElement.GetProperty("schedule").GetProperty("final_schedule").GetProperty("rendered_schedule_entries");
+        if (entries.GetArrayLength() == 0) return [];
+        // Entries only refer to users; the e-mail addresses are in a separate list.
+        using var list = await GetAsync(source, $"{path}/users?{range}", cancellationToken);
+        var users = list.RootElement.GetProperty("users").EnumerateArray().ToLookup(u => u.GetProperty("id").GetString(), StringComparer.Ordinal);
+        JsonElement Resolve(JsonElement user) => users[user.GetProperty("id").GetString()].FirstOrDefault(user);
+        return [.. entries.EnumerateArray().Select(e => ReadShift(e, Resolve(e.GetProperty("user")), source, since))];
+    }, cancellationToken);
+
+    private static async Task<ImmutableArray<OnCallShift>> TranslateErrorsAsync(
+        Func<Task<HashSet<OnCallShift>>> read, CancellationToken cancellationToken)
     {
         try
         {
-            // Read each time: keys are rotated in place.
-            var token = (await File.ReadAllTextAsync(source.TokenFile!, Encoding.UTF8, cancellationToken)).Trim();
-            var shifts = new HashSet<OnCallShift>();
-            for (var page = 0; page < MaxPages; page++)
-            {
-                var query = $"/oncalls?schedule_ids[]={Uri.EscapeDataString(source.Pagerduty!)}&include[]=users"
-                    + $"&limit={PageSize}&offset={page * PageSize}"
-                    + $"&since={Uri.EscapeDataString(WireTime.Text(since))}&until={Uri.EscapeDataString(WireTime.Text(until))}";
-                using var answer = await Ask(new Uri(source.Url, query), token, cancellationToken);
-                // A schedule in several escalation policies has each shift as often.
-                foreach (var item in answer.RootElement.GetProperty("oncalls").EnumerateArray()) shifts.Add(ShiftOf(item, source, since));
-                var isLast = !answer.RootElement.TryGetProperty("more", out var more) || more.ValueKind != JsonValueKind.True;
-                if (isLast) return [.. shifts.OrderBy(s => s.From)];
-            }
-
-            throw new OnCallException($"PagerDuty has more than {MaxPages * PageSize} shifts");
+            return [.. (await read()).OrderBy(s => s.From)];
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -68,9 +88,14 @@ internal sealed class PagerDutySchedules : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
 
-    private async Task<JsonDocument> Ask(Uri url, string token, CancellationToken cancellationToken)
+    private static string FormatRange(DateTimeOffset since, DateTimeOffset until) =>
+        $"since={Uri.EscapeDataString(WireTime.Text(since))}&until={Uri.EscapeDataString(WireTime.Text(until))}";
+
+    private async Task<JsonDocument> GetAsync(PagerDutySource source, string path, CancellationToken cancellationToken)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, url);
+        // Read each time: keys are rotated in place.
+        var token = (await File.ReadAllTextAsync(source.TokenFile, Encoding.UTF8, cancellationToken)).Trim();
+        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(source.Url, path));
         request.Headers.Accept.Add(MediaTypeWithQualityHeaderValue.Parse("application/vnd.pagerduty+json;version=2"));
         request.Headers.TryAddWithoutValidation("Authorization", $"Token token={token}");
         using var response = await _http.SendAsync(request, cancellationToken);
@@ -80,9 +105,8 @@ internal sealed class PagerDutySchedules : IDisposable
     }
 
     /// <summary>Without a start somebody is always on call, without an end until further notice.</summary>
-    private static OnCallShift ShiftOf(JsonElement item, OnCallSource source, DateTimeOffset since)
+    private static OnCallShift ReadShift(JsonElement item, JsonElement user, PagerDutySource source, DateTimeOffset since)
     {
-        var user = item.GetProperty("user");
         var address = user.TryGetProperty("email", out var email) ? email.GetString() : null;
         var person = address ?? user.GetProperty("id").GetString() ?? throw new FormatException();
         return new(source.People.GetValueOrDefault(person, person), Instant(item, "start") ?? since, Instant(item, "end"));

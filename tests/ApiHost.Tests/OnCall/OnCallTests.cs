@@ -103,6 +103,37 @@ public sealed class OnCallTests : IAsyncLifetime
         (await _tenant.Viewer.Get("/api/v1/on-call"))["items"][0].GetProperty("people")[0].GetString().ShouldBe("abel");
     }
 
+    [Fact]
+    public async Task ScheduleWithoutEscalationPolicy_IsRead_AddressesIgnoreCase_AndAMissingScheduleIsReported()
+    {
+        var now = DateTimeOffset.UtcNow;
+        _pagerDuty.Entries.Clear();
+        _pagerDuty.Entries.Add(("PI7DH85", "Abel@Example.com", now.AddHours(-1), now.AddHours(8)));
+        _pagerDuty.Entries.Add(("PI7DH85", "Carl@example.com", now.AddHours(-1), now.AddHours(8)));
+        _pagerDuty.Unused.Add("PI7DH85");
+        var schedules = _host.Api.Services.GetRequiredService<OnCallSchedules>();
+
+        await Refresh();
+        schedules.RolesOf(new("acme"), "abel").ShouldBe(["on-call(payments)"]);
+        schedules.RolesOf(new("acme"), "carl@example.com").ShouldBe(["on-call(payments)"]);
+        schedules.RolesOf(new("acme"), "Abel").ShouldBeEmpty();
+
+        _pagerDuty.Entries.Clear();
+        await Refresh();
+        (await Problem())!.ShouldContain("PagerDuty lists no on-calls for PI7DH85");
+        schedules.RolesOf(new("acme"), "abel").ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task TenantInTheWrongCase_IsShownAsAProblem_AndPutsNobodyOnCall()
+    {
+        await File.WriteAllTextAsync(Schedules, """[{"name": "payments", "tenant": "ACME", "rotation": ["abel"], "start": "2026-01-01 09:00"}]""");
+        await Refresh();
+
+        (await Problem())!.ShouldContain("write \"acme\"");
+        (await _tenant.Viewer.Get("/api/v1/on-call"))["items"][0].GetProperty("people").GetArrayLength().ShouldBe(0);
+    }
+
     private Task Refresh() => _host.Api.Services.GetRequiredService<OnCallSchedules>().Refresh(TestContext.Current.CancellationToken);
 
     private async Task<string?> Problem() =>

@@ -8,7 +8,7 @@ namespace Cavra.Actors.Testing.Receivers;
 
 /// <summary>
 /// Stands in for <c>GET /oncalls</c> of PagerDuty's REST API: key, version, filters, pages of at most 100, users only when they are included
-/// (developer.pagerduty.com: list all of the on-calls).
+/// (developer.pagerduty.com: list all of the on-calls). Also for <c>GET /schedules/{id}</c> and its <c>/users</c>.
 /// </summary>
 public sealed class PagerDutyOnCalls : IAsyncDisposable
 {
@@ -22,6 +22,9 @@ public sealed class PagerDutyOnCalls : IAsyncDisposable
 
     /// <summary>Entries of a schedule. PagerDuty has one for each escalation policy that uses it.</summary>
     public List<(string Schedule, string Email, DateTimeOffset? Start, DateTimeOffset? End)> Entries { get; } = [];
+
+    /// <summary>Schedules that no escalation policy uses. <c>/oncalls</c> omits them.</summary>
+    public HashSet<string> Unused { get; } = [];
 
     /// <summary>Answers instead of the list while it is set.</summary>
     public int? Failure { get; set; }
@@ -50,11 +53,15 @@ public sealed class PagerDutyOnCalls : IAsyncDisposable
         var (request, query) = (context.Request, context.Request.Query);
         if (Failure is { } failure) return failure;
         if (request.Headers.Authorization != $"Token token={_token}") return 401;
-        if (request.Path != "/oncalls" || !request.Headers.Accept.ToString().Contains("version=2", StringComparison.Ordinal)) return 404;
+        if (!request.Headers.Accept.ToString().Contains("version=2", StringComparison.Ordinal)) return 404;
+        if (request.Path.Value!.Split('/') is ["", "schedules", var id, .. var rest])
+            return await AnswerScheduleAsync(context, id, rest is ["users"]);
+        if (request.Path != "/oncalls") return 404;
         var (limit, offset) = (Number(query["limit"], 25), Number(query["offset"], 0));
         var (since, until) = (Instant(query["since"]), Instant(query["until"]));
         if (limit is < 1 or > 100 || until - since > TimeSpan.FromDays(90)) return 400;
-        var found = Entries.Where(e => query["schedule_ids[]"].Contains(e.Schedule) && (e.Start ?? since) < until && (e.End ?? until) > since).ToList();
+        var found = Entries.Where(e => query["schedule_ids[]"].Contains(e.Schedule) && !Unused.Contains(e.Schedule))
+            .Where(e => (e.Start ?? since) < until && (e.End ?? until) > since).ToList();
         await context.Response.WriteAsJsonAsync(new
         {
             oncalls = found.Skip(offset).Take(limit).Select(e => new
@@ -73,6 +80,17 @@ public sealed class PagerDutyOnCalls : IAsyncDisposable
             more = found.Count > offset + limit,
             total = (int?)null,
         });
+        return 200;
+    }
+
+    private async Task<int> AnswerScheduleAsync(HttpContext context, string id, bool listsUsers)
+    {
+        var entries = Entries.Where(e => e.Schedule == id).Select((e, index) => (UserId: $"PUSER{index}", e.Email, e.Start, e.End)).ToList();
+        if (entries.Count == 0) return 404;
+        var rendered = entries.Select(e => new { start = e.Start, end = e.End, user = new { id = e.UserId, type = "user_reference" } });
+        await context.Response.WriteAsJsonAsync<object>(listsUsers
+            ? new { users = entries.Select(e => new { id = e.UserId, type = "user", email = e.Email }) }
+            : new { schedule = new { id, final_schedule = new { name = "Final Schedule", rendered_schedule_entries = rendered } } });
         return 200;
     }
 

@@ -1,0 +1,94 @@
+using Cavra.Actors.Runbooks.Schema;
+
+namespace Cavra.Actors.OnCall;
+
+/// <summary>Reads the fields of one JSON object in the on-call file, and records problems with their place and value.</summary>
+internal sealed class OnCallFields(JsonElement item, string place, List<string> errors, List<string> warnings)
+{
+    private const int MaxShownLength = 80;
+
+    /// <summary>The number of errors in the whole file so far.</summary>
+    public int ErrorCount => errors.Count;
+
+    /// <summary>Formats a value for a message.</summary>
+    public static string Show(JsonElement value)
+    {
+        var text = value.GetRawText().ReplaceLineEndings(" ");
+        return text.Length > MaxShownLength ? text[..MaxShownLength] + "..." : text;
+    }
+
+    /// <summary>Checks that this is an object without repeated or unknown fields. Returns false if it is not an object.</summary>
+    /// <param name="known">The valid field names; null allows any.</param>
+    public bool CheckObject(string[]? known)
+    {
+        if (item.ValueKind != JsonValueKind.Object)
+        {
+            errors.Add($"{place}: {Show(item)} must be an object in braces.");
+            return false;
+        }
+
+        foreach (var field in item.EnumerateObject().CountBy(p => p.Name, StringComparer.Ordinal))
+        {
+            if (field.Value > 1) errors.Add($"{place}: the field '{field.Key}' appears {field.Value} times. Keep one, or split the object in two.");
+            if (known?.Contains(field.Key, StringComparer.Ordinal) != false) continue;
+            var fix = NearMiss.Find(field.Key, known) is { } near ? $"Did you mean '{near}'?" : $"The fields are {string.Join(", ", known)}.";
+            errors.Add($"{place}: unknown field '{field.Key}'. {fix}");
+        }
+
+        return true;
+    }
+
+    /// <summary>Returns a field's value; null if it is absent or JSON null.</summary>
+    public JsonElement? Find(string name) => item.TryGetProperty(name, out var value) && value.ValueKind != JsonValueKind.Null ? value : null;
+
+    /// <summary>Creates a reader for a nested object.</summary>
+    public OnCallFields Enter(JsonElement child, string name) => new(child, $"{place}, {name}", errors, warnings);
+
+    /// <summary>Records an error about a field.</summary>
+    public void Fail(string name, string message) => errors.Add(Describe(name, Find(name), message));
+
+    /// <summary>Records an error about the object as a whole.</summary>
+    public void Fail(string message) => errors.Add($"{place}: {message}");
+
+    /// <summary>Records a warning about a field.</summary>
+    public void Warn(string name, string message) => warnings.Add(Describe(name, Find(name), message));
+
+    /// <summary>Reads a required text field.</summary>
+    public string? ReadText(string name, string example) => ReadText(name, Find(name), example);
+
+    /// <summary>Reads a required text. Surrounding spaces are removed, because no tenant or subject can have them.</summary>
+    public string? ReadText(string name, JsonElement? value, string example)
+    {
+        if (value is { ValueKind: JsonValueKind.String } text && text.GetString()!.Trim() is { Length: > 0 } trimmed)
+        {
+            if (trimmed != text.GetString())
+                warnings.Add(Describe(name, value, $"has surrounding spaces and is read as \"{trimmed}\". Remove them."));
+            return trimmed;
+        }
+
+        errors.Add(Describe(name, value, $"{(value is null ? "is missing" : "is empty or not text")}. Write a value such as \"{example}\"."));
+        return null;
+    }
+
+    /// <summary>Reads a required ISO 8601 time. A space can replace the T.</summary>
+    public DateTime? ReadTime(string name)
+    {
+        const string Example = "2026-12-21T09:00";
+        if (ReadText(name, Example) is not { } text) return null;
+        using var iso = JsonDocument.Parse($"\"{JsonEncodedText.Encode(text.Replace(' ', 'T'))}\"");
+        if (iso.RootElement.TryGetDateTime(out var time)) return time;
+        Fail(name, $"is not a valid date and time. Write year-month-day and a 24-hour time, such as \"{Example}\".");
+        return null;
+    }
+
+    /// <summary>Reads a list; returns null if it is not one or is too long.</summary>
+    public JsonElement[]? ReadList(string name, int maxLength)
+    {
+        if (Find(name) is { ValueKind: JsonValueKind.Array } list && list.GetArrayLength() <= maxLength) return [.. list.EnumerateArray()];
+        Fail(name, $"must be a list in square brackets with at most {maxLength} entries.");
+        return null;
+    }
+
+    private string Describe(string name, JsonElement? value, string message) =>
+        $"{place}: {name} {(value is { } given ? Show(given) + " " : "")}{message}";
+}

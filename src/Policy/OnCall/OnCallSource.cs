@@ -1,0 +1,23 @@
+namespace Cavra.Actors.OnCall;
+
+/// <summary>A validated schedule of the on-call file: a rotation, a list of shifts, or a PagerDuty schedule.</summary>
+/// <param name="Name">The name that quorums use.</param>
+/// <param name="Tenant">The tenant, exactly as its tokens spell it.</param>
+public sealed record OnCallSource(string Name, string Tenant)
+{
+    /// <summary>The rotation; null for other kinds.</summary>
+    public OnCallRotation? Rotation { get; init; }
+
+    /// <summary>The shifts listed in the file; empty for other kinds.</summary>
+    public ImmutableArray<OnCallShift> Shifts { get; init; } = [];
+
+    /// <summary>The PagerDuty schedule; null for other kinds.</summary>
+    public PagerDutySource? PagerDuty { get; init; }
+}
+
+/// <summary>How to read a schedule from PagerDuty.</summary>
+/// <param name="Id">The schedule's ID.</param>
+/// <param name="TokenFile">A file with a REST API key.</param>
+/// <param name="Url">The REST API's address.</param>
+/// <param name="People">Subjects by e-mail address. Lookups ignore case.</param>
+public sealed record PagerDutySource(string Id, string TokenFile, Uri Url, ImmutableDictionary<string, string> People);

@@ -1,0 +1,21 @@
+using Cavra.Actors.Cli.Tests.StandIn;
+
+namespace Cavra.Actors.Cli.Tests.OnCall;
+
+/// <summary><c>cavra on-call check</c> needs no installation.</summary>
+public sealed class OnCallCheckTests
+{
+    [Theory]
+    [InlineData("demo", 0, "demo/payments: ann until")]
+    [InlineData("DEMO", 1, "tenant \"DEMO\" does not exist. Write exactly one of: demo.")]
+    [InlineData("", 1, "on-call.json: schedule 1 (\"payments\"): tenant \"\" is empty")]
+    public async Task Check_ReportsTheResultInWordsAndExitCode(string tenant, int exitCode, string expected)
+    {
+        using var cli = new CliRun();
+        cli.File("on-call.json", "\ufeff" + $$"""[{"name": "payments", "tenant": "{{tenant}}", "rotation": ["ann"], "start": "2020-01-01 09:00"}]""");
+
+        (await cli.RunAsync(["on-call", "check", "on-call.json", "--tenant", "demo"])).ShouldBe(exitCode, cli.Error);
+
+        (cli.Out + cli.Error).ShouldContain(expected);
+    }
+}
