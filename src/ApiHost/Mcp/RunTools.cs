@@ -22,7 +22,7 @@ internal sealed class RunTools(InnerRequests api, RunFollower follower)
         [Description("The ticket that it is for, e.g. INC-1234.")] string ticket_id,
         [Description(Inputs)] JsonObject? inputs = null,
         [Description(Profile)] string? environment_profile = null,
-        [Description(ToolAnswer.Full)] bool full = false)
+        [Description(ToolAnswer.Full)] bool full = true)
     {
         var answer = await api.Post(Executions + "/preview", Ask(runbook_id, ticket_id, inputs, environment_profile));
         return answer.IsGood ? ToolAnswer.Of(full ? answer.Json : RunSummary.Planned(answer.Json)) : ToolAnswer.Refused(answer);
@@ -72,7 +72,7 @@ internal sealed class RunTools(InnerRequests api, RunFollower follower)
         )]
             string? state = null,
         [Description("Only what this person or account asked for.")] string? requested_by = null,
-        [Description(ToolAnswer.Full)] bool full = false
+        [Description(ToolAnswer.Full)] bool full = true
     )
     {
         var answer = await api.Get(Executions, ("ticket_id", ticket_id), ("state", state), ("requested_by", requested_by), ("limit", "20"));

@@ -16,7 +16,7 @@ internal sealed class RunbookTools(InnerRequests api)
     public async Task<CallToolResult> Find(
         [Description("Words that must all occur in id, title or owner; all runbooks when left out.")] string? words = null,
         [Description("Only those for dev, staging or prod.")] string? environment = null,
-        [Description(ToolAnswer.Full)] bool full = false)
+        [Description(ToolAnswer.Full)] bool full = true)
     {
         var found = new JsonArray();
         string? cursor = null;

@@ -12,7 +12,7 @@ internal static class ToolAnswer
     public static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <summary>What the argument <c>full</c> of a tool does.</summary>
-    public const string Full = "Every field, not only those that most tasks need.";
+    public const string Full = "Pass false for a brief answer with only the fields that most tasks need. By default the answer has every field.";
 
     /// <summary>Done: as text, and for programs as an object.</summary>
     public static CallToolResult Of(JsonNode answer)

@@ -32,7 +32,7 @@ public sealed class IncidentTests(ApiFixture fixture)
             TransportMode = HttpTransportMode.StreamableHttp,
         }));
 
-        await Call(agent, "find_runbooks");
+        await Call(agent, "find_runbooks", ("full", false));
         await Call(agent, "list_hosts");
         await Call(agent, "read_runbook", ("runbook_id", "rb-disk-pressure"));
         var look = await Call(agent, "run_commands", ("ticket_id", "INC-204"), ("reason", "checkout is slow"), ("environment_profile", "dev-flex"),
