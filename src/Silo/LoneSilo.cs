@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 using Orleans.Statistics;
@@ -18,9 +19,24 @@ internal static class LoneSilo
     }
 
     /// <summary>The load decides where grains are placed, and there is one place. Orleans' own polls the runtime each second.</summary>
-    private sealed class NoLoad : IEnvironmentStatisticsProvider
+    private sealed class NoLoad : IEnvironmentStatisticsProvider, IDisposable
     {
+        private const long Mebibyte = 1024 * 1024;
+        private readonly Meter _meter = new("Microsoft.Orleans");
+
+        // Orleans' own provider publishes these two metrics, so its replacement must too.
+        public NoLoad()
+        {
+            _meter.CreateObservableGauge(
+                "orleans-runtime-total-physical-memory", static () => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / Mebibyte, "MB");
+            _meter.CreateObservableGauge("orleans-runtime-available-memory", static () => GetAvailableBytes() / Mebibyte, "MB");
+        }
+
         public EnvironmentStatistics GetEnvironmentStatistics() => default;
+
+        public void Dispose() => _meter.Dispose();
+
+        private static long GetAvailableBytes() => Math.Max(0, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes - GC.GetTotalMemory(false));
     }
 
     /// <summary>
