@@ -34,6 +34,28 @@ public sealed class ReleaseTests : IDisposable
     }
 
     [Fact]
+    public async Task SecondPackageInTheSameFolder_KeepsTheFirstInTheChecksums_AndRemovesTheOutdatedSignature()
+    {
+        var script = $$"""
+            set -e
+            package() { CAVRA_HOME='{{DeployFiles.Repository}}' '{{DeployFiles.At("packages/build")}}' --output . --version 1.4.0 "$@"; }
+            ssh-keygen -q -t ed25519 -N '' -f release
+            package --only notes --sign release
+            package --only chart
+            package --only chart
+            sha256sum --check cavra-1.4.0.sha256
+            """;
+
+        var (code, output) = await new Shell(_folder).Run(script);
+
+        code.ShouldBe(0, output);
+        (await File.ReadAllLinesAsync(Path.Combine(_folder, "cavra-1.4.0.sha256"))).Select(line => line.Split("  ")[1])
+            .ShouldBe(["cavra-1.4.0.md", "cavra-1.4.0.tgz"]);
+        File.Exists(Path.Combine(_folder, "cavra-1.4.0.sha256.sig")).ShouldBeFalse();
+        output.ShouldContain("pass --sign");
+    }
+
+    [Fact]
     public async Task Notes_SinceATag_NameEachChangeByItsPart_AndTheSupportedUpgrades()
     {
         var script = $$"""

@@ -21,9 +21,14 @@ public sealed class ToolTests : IDisposable
     public async Task Tool_InstalledFromAFolder_StartsEverythingAndRunsARunbook()
     {
         (await Build("--output packages --only tool")).Code.ShouldBe(0);
-        // Only from this folder: the test asks no registry.
-        File.WriteAllText(Path.Combine(_folder, "nuget.config"), "<configuration><packageSources><clear /></packageSources></configuration>");
-        var installed = await _shell.Run("dotnet tool install cavra --tool-path tools --add-source packages");
+        // The guide's commands, with the default NuGet feeds configured but unreachable: the proxy's port is closed.
+        var guide = await File.ReadAllLinesAsync(Path.Combine(DeployFiles.Repository, "docs/guides/install.md"));
+        var commands = guide.Where(line => line.StartsWith("dotnet tool ", StringComparison.Ordinal))
+            .Select(line => line.Replace("-g", "--tool-path tools", StringComparison.Ordinal).Replace("DIR", "packages", StringComparison.Ordinal))
+            .ToList();
+        commands.Count.ShouldBe(2, "install and update");
+        const string Offline = "export http_proxy=http://127.0.0.1:1 https_proxy=http://127.0.0.1:1 no_proxy= NO_PROXY=; ";
+        var installed = await _shell.Run(Offline + string.Join(" && ", commands));
         installed.Code.ShouldBe(0, installed.Output);
         var version = (await _shell.Run($"'{DeployFiles.At("packages/version")}' --commit")).Output.Trim();
         (await _shell.Run("cavra --version")).Output.Trim().ShouldBe(version);
