@@ -15,9 +15,14 @@ internal sealed class DatabaseReads(StorageConnections connections) : IDisposabl
 
     private readonly ConcurrentDictionary<string, SemaphoreSlim> _shares = new();
     private readonly SemaphoreSlim _turns = new(connections.Options.StoreConnections);
+    private readonly StallDetector _stalls = new(connections);
 
     /// <inheritdoc/>
-    public void Dispose() => _turns.Dispose();
+    public void Dispose()
+    {
+        _stalls.Dispose();
+        _turns.Dispose();
+    }
 
     /// <summary>Whom notifications are written for.</summary>
     internal NoticeRouting Notices => connections.Options.Notices;
@@ -173,8 +178,9 @@ internal sealed class DatabaseReads(StorageConnections connections) : IDisposabl
         {
             return await GuardAsync(work);
         }
-        catch (StoreUnavailableException)
+        catch (StoreUnavailableException e) when (e.InnerException is not null)
         {
+            // Not reached for a stalled server, where the first attempt may still be using the command.
             source.Clear();
             return await GuardAsync(work);
         }
@@ -184,7 +190,7 @@ internal sealed class DatabaseReads(StorageConnections connections) : IDisposabl
     {
         try
         {
-            return await work();
+            return await _stalls.RunAsync(work);
         }
         catch (Exception e)
             when (e is not OperationCanceledException && DatabaseFaults.IsDatabase(e) && DatabaseFaults.Of(e) is not DatabaseFault.Rejected)

@@ -1,0 +1,102 @@
+using Cavra.Actors.Queries;
+
+namespace Cavra.Actors.Storage.Connections;
+
+/// <summary>
+/// A circuit breaker for a database server that accepts connections but does not answer, such as a frozen process. Without it, every caller would
+/// wait for the timeouts of all callers ahead of it. A slow statement does not open it: only a new connection that also gets no answer does.
+/// </summary>
+internal sealed class StallDetector(StorageConnections connections) : IDisposable
+{
+    private static readonly TimeSpan SlowCall = TimeSpan.FromSeconds(2);
+
+    // Network waits use real time, whichever clock the grains use.
+    private readonly TimeProvider _clock = TimeProvider.System;
+
+    // Completes when the server is found stalled, and is replaced when the server answers again.
+    private volatile TaskCompletionSource _stall = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private long _lastAnswer;
+    private int _isProbing;
+    private volatile bool _isDisposed;
+
+    private bool IsStalled => _stall.Task.IsCompleted;
+
+    /// <summary>Runs a database call, but stops waiting for it when the server is stalled. The outcome of such a call is unknown.</summary>
+    /// <exception cref="StoreUnavailableException">The server is stalled. The exception has no inner exception.</exception>
+    internal async Task<T> RunAsync<T>(Func<Task<T>> work)
+    {
+        if (IsStalled) throw CreateError();
+        var call = work();
+        const ConfigureAwaitOptions Quietly = ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext;
+        await ((Task)call).WaitAsync(SlowCall, _clock).ConfigureAwait(Quietly);
+        while (!call.IsCompleted)
+        {
+            if (IsStalled)
+            {
+                _ = ObserveAsync(call);
+                throw CreateError();
+            }
+
+            StartProbe();
+            await ((Task)Task.WhenAny(call, _stall.Task)).WaitAsync(SlowCall, _clock).ConfigureAwait(Quietly);
+        }
+
+        var result = await call;
+        Volatile.Write(ref _lastAnswer, _clock.GetTimestamp());
+        return result;
+    }
+
+    /// <summary>Stops probing after the current attempt.</summary>
+    public void Dispose() => _isDisposed = true;
+
+    private static async Task ObserveAsync(Task abandoned) => await abandoned.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private static bool IsTimeout(Exception? error) => error switch
+    {
+        null => false,
+        TimeoutException => true,
+        AggregateException several => several.InnerExceptions.Any(IsTimeout),
+        _ => IsTimeout(error.InnerException),
+    };
+
+    private StoreUnavailableException CreateError() => new($"The database server does not answer: {connections.Place}.");
+
+    private void StartProbe()
+    {
+        if (_clock.GetElapsedTime(Volatile.Read(ref _lastAnswer)) < SlowCall || Interlocked.Exchange(ref _isProbing, 1) == 1) return;
+        _ = Task.Run(ProbeUntilAnsweredAsync);
+    }
+
+    private async Task ProbeUntilAnsweredAsync()
+    {
+        try
+        {
+            while (!_isDisposed)
+            {
+                var began = _clock.GetTimestamp();
+                if (!await ProbeTimesOutAsync() || Volatile.Read(ref _lastAnswer) > began) break;
+                _stall.TrySetResult();
+            }
+        }
+        finally
+        {
+            Volatile.Write(ref _lastAnswer, _clock.GetTimestamp());
+            if (IsStalled) _stall = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            Volatile.Write(ref _isProbing, 0);
+        }
+    }
+
+    // Uses a connection of its own, because slow statements may occupy the pools. A server that refuses it is not stalled: callers fail fast anyway.
+    private async Task<bool> ProbeTimesOutAsync()
+    {
+        try
+        {
+            await using var connection = await connections.OpenAppendAsync(CancellationToken.None);
+            return false;
+        }
+        catch (Exception e) when (DatabaseFaults.IsDatabase(e))
+        {
+            return IsTimeout(e);
+        }
+    }
+}
