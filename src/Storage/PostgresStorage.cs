@@ -59,13 +59,13 @@ public sealed class PostgresStorage : IAsyncDisposable
     private readonly Housekeeping _housekeeping;
     private HostLock? _hostLock;
     private IndexMaker? _indexes;
+    private SharedRowSplitter? _splitter;
 
     private PostgresStorage(StorageConnections connections, Func<SessionHistory, SessionView?> replay, TimeProvider time, ILoggerFactory loggers)
     {
         _connections = connections;
+        _groupCommit = new(connections, time, loggers.CreateLogger("Cavra.Actors.Storage.Journal"));
         Database = new(connections);
-        FormatLevels = new(Database);
-        _groupCommit = new(connections, FormatLevels, time, loggers.CreateLogger("Cavra.Actors.Storage.Journal"));
         var plans = new PlanCache(Database);
         var histories = new SessionHistories(Database, plans);
         _sessionIds = new SessionIds(Database, _sessionIdGate, time);
@@ -90,6 +90,7 @@ public sealed class PostgresStorage : IAsyncDisposable
         Changes = new ChangeReader(Database);
         Idempotency = new IdempotencyStore(Database, connections.Options.IdempotencyLifetime, time);
         Subjects = new(Database);
+        FormatLevels = new(Database);
         ConsoleKeys = new(connections);
         Credentials = new CredentialStore(Database);
         SealedRows = new SealedRows(Database);
@@ -317,6 +318,7 @@ public sealed class PostgresStorage : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         if (_indexes is not null) await _indexes.DisposeAsync();
+        if (_splitter is not null) await _splitter.DisposeAsync();
         await _housekeeping.DisposeAsync();
         await _groupCommit.DisposeAsync();
         await _sessionIds.Stop();
@@ -332,19 +334,11 @@ public sealed class PostgresStorage : IAsyncDisposable
     {
         var log = loggers.CreateLogger("Cavra.Actors.Storage.Schema");
         var layout = await Migrations.ApplyAsync(owner, Migrations.Embedded, log, cancellationToken);
-        var storage = new PostgresStorage(new(forRole, options, layout), replay, time, loggers)
+        var splitter = await SharedRowSplitter.StartAsync(owner, layout, log, time, cancellationToken);
+        return new(new StorageConnections(forRole, options, layout), replay, time, loggers)
         {
+            _splitter = splitter,
             _indexes = IndexMaker.Start(owner, layout, log, time),
         };
-        try
-        {
-            await storage.FormatLevels.Read(cancellationToken);
-            return storage;
-        }
-        catch
-        {
-            await storage.DisposeAsync();
-            throw;
-        }
     }
 }

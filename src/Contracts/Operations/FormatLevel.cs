@@ -23,7 +23,7 @@ public static class FormatLevel
     /// <summary>Runs that only looked at their targets give them back while people decide.</summary>
     public const int Fifth = 5;
 
-    /// <summary>A run that lives is fenced by a narrow row of its own, and the events of a commit share a row.</summary>
+    /// <summary>Hosts of that release write session heads and shared event rows, which the database now converts (docs/adr/0034).</summary>
     public const int Sixth = 6;
 
     /// <summary>Steps and events carry the additional data that the read-only, approval and rollback checks need.</summary>

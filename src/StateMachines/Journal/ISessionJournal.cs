@@ -47,9 +47,6 @@ public sealed record SessionCommit
     /// <summary>The session's read row afterwards.</summary>
     public required SessionRow Row { get; init; }
 
-    /// <summary>True when <see cref="Row"/> differs from the one before in nothing but its current step, deadline and time.</summary>
-    public bool ChangesOnlyPosition { get; init; }
-
     /// <summary>Read rows of steps that changed (all of them on create).</summary>
     public ImmutableArray<StepRow> Steps { get; init; } = [];
 

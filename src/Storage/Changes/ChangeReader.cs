@@ -17,8 +17,9 @@ internal sealed class ChangeReader(DatabaseReads database, int most = 2000) : IC
             WHERE tenant_id = $1 AND at > $2 AND outcome = 'ok' ORDER BY at DESC, audit_id DESC LIMIT $3)
         UNION ALL (SELECT 1, action, NULL, at FROM audit_log
             WHERE tenant_id = $4 AND at > $2 AND action LIKE 'worker.%' ORDER BY at DESC, audit_id DESC LIMIT 1)
-        UNION ALL SELECT 2, 'run.live', session_id::text, updated_at FROM session_positions WHERE updated_at > $2 AND session_id = ANY (ARRAY(
-            SELECT session_id FROM execution_sessions WHERE tenant_id = $1 AND live ORDER BY created_at DESC, session_id DESC LIMIT $3))
+        UNION ALL SELECT 2, 'run.live', session_id::text, updated_at FROM (
+            SELECT session_id, updated_at FROM execution_sessions WHERE tenant_id = $1 AND live ORDER BY created_at DESC, session_id DESC LIMIT $3
+        ) live WHERE updated_at > $2
         """;
 
     public async Task<RecentChanges> Since(TenantId tenant, DateTimeOffset after, CancellationToken cancellationToken)

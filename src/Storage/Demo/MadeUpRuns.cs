@@ -15,7 +15,7 @@ public static class MadeUpRuns
     private static readonly string[] Tables =
     [
         "execution_events", "host_history", "execution_steps", "agent_worker_assignments", "approval_tasks", "run_comments", "session_archives",
-        "session_heads", "execution_sessions",
+        "execution_sessions",
     ];
 
     /// <summary>Removes them; answers how many there were.</summary>

@@ -11,7 +11,7 @@ namespace Cavra.Actors.Storage.Evidence;
 internal sealed class ChainHeads(DatabaseReads reads) : IChainHeads
 {
     private const string Statement = """
-        SELECT session_id, last_event_seq, head_hash FROM session_positions WHERE session_id > $1 AND updated_at >= $2 ORDER BY session_id LIMIT $3
+        SELECT session_id, last_event_seq, head_hash FROM execution_sessions WHERE session_id > $1 AND updated_at >= $2 ORDER BY session_id LIMIT $3
         """;
 
     public async Task<IReadOnlyList<ChainHead>> ChangedSince(DateTimeOffset since, SessionId after, int limit, CancellationToken cancellationToken)

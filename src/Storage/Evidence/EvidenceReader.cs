@@ -15,9 +15,8 @@ internal sealed class EvidenceReader(DatabaseReads reads) : IEvidenceReader
     private const int PieceBytes = 4 << 20;
 
     private const string HeadStatement = """
-        SELECT s.environment, s.sandbox_profile, h.last_event_seq, s.live, h.head_hash, s.plan_digest, p.plan
-        FROM execution_sessions s JOIN session_plans p USING (tenant_id, plan_digest) JOIN session_positions h USING (session_id)
-        WHERE s.session_id = $1 AND s.tenant_id = $2
+        SELECT s.environment, s.sandbox_profile, s.last_event_seq, s.live, s.head_hash, s.plan_digest, p.plan
+        FROM execution_sessions s JOIN session_plans p USING (tenant_id, plan_digest) WHERE s.session_id = $1 AND s.tenant_id = $2
         """;
 
     private readonly StepOutputs _outputs = new(reads);

@@ -9,7 +9,6 @@ namespace Cavra.Actors.Storage.Journal;
 internal sealed class CommitBatch(KnownPlans knownPlans, StorageOptions options, TimeProvider time)
 {
     private readonly CommitRows _changes = new(options.Notices);
-    private readonly CommitRows _changesWithoutHead = new(options.Notices);
     private readonly CommitRows _creates = new(options.Notices);
     private readonly PlanRows _plans = new();
     private readonly PlanStepRows _planSteps = new();
@@ -24,14 +23,12 @@ internal sealed class CommitBatch(KnownPlans knownPlans, StorageOptions options,
     {
         Fill(pending);
         await using var batch = new NpgsqlBatch(connection);
-        // Ends come before beginnings: a ticket that one session leaves may be taken by the next in the same transaction.
-        CommitRows[] statements = [_changes, _changesWithoutHead, _creates];
-        foreach (var rows in statements) AddExpiry(batch, rows.Marks);
+        AddExpiry(batch, _changes.Marks);
+        AddExpiry(batch, _creates.Marks);
         if (_plans.Count > 0) AddPlans(batch);
-        foreach (var rows in statements)
-        {
-            if (!rows.IsEmpty) batch.BatchCommands.Add(rows.Command());
-        }
+        // Ends come before beginnings: a ticket that one session leaves may be taken by the next in the same transaction.
+        if (!_changes.IsEmpty) batch.BatchCommands.Add(_changes.Command());
+        if (!_creates.IsEmpty) batch.BatchCommands.Add(_creates.Command());
 
         // Without an explicit transaction all commands up to the one Sync are one: begin, work and commit share the round trip.
         var won = new HashSet<long>(pending.Count);
@@ -50,14 +47,13 @@ internal sealed class CommitBatch(KnownPlans knownPlans, StorageOptions options,
     private void Fill(IReadOnlyList<PendingCommit> pending)
     {
         _changes.Clear();
-        _changesWithoutHead.Clear();
         _creates.Clear();
         _plans.Clear();
         _planSteps.Clear();
         _newPlans.Clear();
         foreach (var item in pending)
         {
-            (item.IsCreate ? _creates : item.UsesHead ? _changes : _changesWithoutHead).Add(item);
+            (item.IsCreate ? _creates : _changes).Add(item);
             if (item.Commit.Plan is { } plan) AddPlan(item.Commit.Tenant.Value, item.Commit.Row.Static?.PlanDigest ?? plan.Digest, plan);
         }
     }

@@ -3,18 +3,14 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Journal;
 
-/// <summary>The rows of one statement: of the appends that create sessions, or of those that change them behind one kind of fence.</summary>
+/// <summary>The rows of one statement: of the appends that create sessions, or of those that change them.</summary>
 internal sealed class CommitRows(NoticeRouting routing)
 {
-    private bool _hasEnds;
-
     internal MarkRows Marks { get; } = new();
 
     internal NewSessionRows Created { get; } = new();
 
     internal ChangedSessionRows Changed { get; } = new();
-
-    internal HeadRows Heads { get; } = new();
 
     internal EventRows Events { get; } = new();
 
@@ -28,15 +24,13 @@ internal sealed class CommitRows(NoticeRouting routing)
 
     internal NoticeRows Notices { get; } = new();
 
-    internal bool IsEmpty => Created.Count + Changed.Count + Heads.Count == 0;
+    internal bool IsEmpty => Created.Count + Changed.Count == 0;
 
     internal void Clear()
     {
         Marks.Clear();
         Created.Clear();
         Changed.Clear();
-        Heads.Clear();
-        _hasEnds = false;
         Events.Clear();
         Steps.Clear();
         Hosts.Clear();
@@ -50,11 +44,9 @@ internal sealed class CommitRows(NoticeRouting routing)
         var commit = pending.Commit;
         var session = commit.Session.Value;
         if (pending.IsCreate) Created.Add(pending);
-        else if (!pending.KeepsHead || !commit.ChangesOnlyPosition) Changed.Add(pending);
-        if (pending.IsCreate ? pending.KeepsHead : pending.UsesHead) Heads.Add(pending);
-        _hasEnds |= pending is { IsCreate: false, UsesHead: true, KeepsHead: false };
+        else Changed.Add(pending);
         if (commit.Idempotency is not null) Marks.Add(pending);
-        Events.Add(commit.Events.AsSpan(), pending.SharesRows);
+        foreach (var stored in commit.Events) Events.Add(stored);
         foreach (var step in commit.Steps)
         {
             if (!pending.IsCreate || !StepRows.IsPristine(step)) Steps.Add((session, step));
@@ -75,8 +67,7 @@ internal sealed class CommitRows(NoticeRouting routing)
         var parameters = command.Parameters;
         if (parts.HasFlag(CommitParts.Marks)) Marks.AddParameters(parameters);
         if (parts.HasFlag(CommitParts.Creates)) Created.AddParameters(parameters);
-        if (parts.HasFlag(CommitParts.Heads)) Heads.AddParameters(parameters);
-        if (parts.HasFlag(CommitParts.Changes)) Changed.AddParameters(parameters);
+        else Changed.AddParameters(parameters);
         Events.AddParameters(parameters);
         if (parts.HasFlag(CommitParts.Creates) || parts.HasFlag(CommitParts.Steps)) Steps.AddParameters(parameters);
         if (parts.HasFlag(CommitParts.Hosts)) Hosts.AddParameters(parameters);
@@ -88,9 +79,6 @@ internal sealed class CommitRows(NoticeRouting routing)
 
     private CommitParts Parts()
         => (Created.Count > 0 ? CommitParts.Creates : CommitParts.None)
-            | (Heads.Count > 0 ? CommitParts.Heads : CommitParts.None)
-            | (Changed.Count > 0 ? CommitParts.Changes : CommitParts.None)
-            | (_hasEnds ? CommitParts.Ends : CommitParts.None)
             | (Steps.Count > 0 ? CommitParts.Steps : CommitParts.None)
             | (Hosts.Count > 0 ? CommitParts.Hosts : CommitParts.None)
             | (Assignments.Count > 0 ? CommitParts.Assignments : CommitParts.None)

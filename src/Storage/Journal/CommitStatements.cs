@@ -15,15 +15,6 @@ internal enum CommitParts
     Notices = 16,
     Marks = 32,
     Hosts = 64,
-
-    /// <summary>The sessions have heads, and these are the fence.</summary>
-    Heads = 128,
-
-    /// <summary>Rows of <c>execution_sessions</c> change.</summary>
-    Changes = 256,
-
-    /// <summary>Sessions end, and their heads go.</summary>
-    Ends = 512,
 }
 
 /// <summary>
@@ -52,41 +43,15 @@ internal static class CommitStatements
         DELETE FROM idempotency_keys k USING {0} WHERE k.tenant_id = m.tenant_id AND k.key = m.key AND k.created_at < {1}
         """;
 
-    private const string Asked = "asked AS (SELECT * FROM {0} WHERE true {1})";
-
-    // Plans are made once, often while the table is empty, and then take all of its rows for as good as a few. ANY keeps them to those of the batch;
-    // IS NOT DISTINCT FROM, which no index serves, keeps them from indexes that start with the tenant.
-    private const string Fence = """
-        s.session_id = ANY (ARRAY(SELECT session_id FROM asked)) AND s.session_id = u.session_id AND s.last_event_seq = u.expected_seq
-            AND s.tenant_id IS NOT DISTINCT FROM u.tenant_id RETURNING s.session_id, s.tenant_id, s.head_hash
-        """;
-
-    private const string Changed = Asked + ", won AS (UPDATE execution_sessions s SET {2} FROM asked u WHERE " + Fence + ")";
-
-    private const string MovedHeads = $"""
-        {Asked}, moved AS (
-            UPDATE session_heads s SET last_event_seq = u.last_event_seq, head_hash = coalesce(u.head_hash, s.head_hash), current_step = u.current_step,
-                updated_at = u.updated_at, deadline_at = u.deadline_at
-            FROM asked u WHERE u.live AND {Fence}
-        )
-        """;
-
-    private const string NoEndedHeads = ", won AS (SELECT * FROM moved)";
-
-    private const string EndedHeads = $"""
-        , ended AS (DELETE FROM session_heads s USING asked u WHERE NOT u.live AND {Fence})
-        , won AS (SELECT * FROM moved UNION ALL SELECT * FROM ended)
-        """;
-
-    private const string ChangedBehindHeads = """
-        , ses AS (UPDATE execution_sessions s SET {2} FROM {0} JOIN won USING (session_id) WHERE s.session_id = u.session_id)
-        """;
-
-    private const string CreatedHeads = """
-        , hd AS (
-            INSERT INTO session_heads (session_id, tenant_id, last_event_seq, head_hash, current_step, updated_at, deadline_at)
-            SELECT h.session_id, won.tenant_id, h.last_event_seq, h.head_hash, h.current_step, h.updated_at, h.deadline_at
-            FROM {0} JOIN won USING (session_id)
+    // The plan is made once, often while the table is empty. ANY limits the scan to the sessions of the batch. No index serves IS NOT DISTINCT FROM,
+    // so the planner cannot choose an index that starts with the tenant.
+    private const string Changed = """
+        asked AS (SELECT * FROM {0} WHERE true {1}), won AS (
+            UPDATE execution_sessions s SET {2}
+            FROM asked u
+            WHERE s.session_id = ANY (ARRAY(SELECT session_id FROM asked)) AND s.session_id = u.session_id AND s.last_event_seq = u.expected_seq
+                AND s.tenant_id IS NOT DISTINCT FROM u.tenant_id
+            RETURNING s.session_id, s.tenant_id
         )
         """;
 
@@ -102,9 +67,9 @@ internal static class CommitStatements
     private const string Events = """
         , ev AS (
             INSERT INTO execution_events (session_id, event_id, tenant_id, step_number, event_type, payload, actor, worker_id, trace_id, created_at, hash,
-                chunk_type, output_bytes, followers)
+                chunk_type, output_bytes)
             SELECT e.session_id, e.event_id, won.tenant_id, e.step_number, e.event_type, e.payload::json, e.actor, e.worker_id, e.trace_id, e.created_at, e.hash,
-                e.chunk_type, e.output_bytes, e.followers
+                e.chunk_type, e.output_bytes
             FROM {0} JOIN won USING (session_id)
         )
         """;
@@ -182,11 +147,15 @@ internal static class CommitStatements
             SELECT FROM marks m JOIN idempotency_keys k ON k.tenant_id = m.tenant_id AND k.key = m.key WHERE m.session_id = u.session_id)
         """;
 
-    internal static string For(CommitParts parts) => Texts.GetOrAdd(parts, Compose);
+    private static string? Assigned(string column) => column switch
+    {
+        "session_id" or "tenant_id" => null,
+        // An append without events has none.
+        "head_hash" => "head_hash = coalesce(u.head_hash, s.head_hash)",
+        _ => $"{column} = u.{column}",
+    };
 
-    /// <param name="fence">The row that has the hash so far: an append without events has none.</param>
-    private static string Assigned(ChangedSessionRows rows, string fence) => string.Join(", ", rows.Stored.Except(["session_id", "tenant_id"])
-        .Select(column => column == "head_hash" ? $"head_hash = coalesce(u.head_hash, {fence}.head_hash)" : $"{column} = u.{column}"));
+    internal static string For(CommitParts parts) => Texts.GetOrAdd(parts, Compose);
 
     // The order of the parts is the order of the parameters; CommitRows adds them alike.
     private static string Compose(CommitParts parts)
@@ -196,22 +165,9 @@ internal static class CommitStatements
         var creates = parts.HasFlag(CommitParts.Creates);
         var text = new StringBuilder("WITH ");
         if (parts.HasFlag(CommitParts.Marks)) text.Append("marks AS (SELECT * FROM ").Append(rows.Marks.Unnest("m", ref next)).Append("), ");
-        if (creates)
-        {
-            Append(Created, rows.Created.Unnest("u", ref next), string.Join(", ", rows.Created.Stored));
-            if (parts.HasFlag(CommitParts.Heads)) Append(CreatedHeads, rows.Heads.Unnest("h", ref next));
-        }
-        else if (parts.HasFlag(CommitParts.Heads))
-        {
-            Append(MovedHeads, rows.Heads.Unnest("u", ref next));
-            text.Append(parts.HasFlag(CommitParts.Ends) ? EndedHeads : NoEndedHeads);
-            if (parts.HasFlag(CommitParts.Changes)) Append(ChangedBehindHeads, rows.Changed.Unnest("u", ref next), Assigned(rows.Changed, "won"));
-        }
-        else
-        {
-            Append(Changed, rows.Changed.Unnest("u", ref next), Assigned(rows.Changed, "s"));
-        }
-
+        var sessions = creates ? rows.Created.Unnest("u", ref next) : rows.Changed.Unnest("u", ref next);
+        var columns = string.Join(", ", creates ? rows.Created.Stored : rows.Changed.Stored.Select(Assigned).OfType<string>());
+        Append((creates ? Created : Changed).Replace("{2}", columns, StringComparison.Ordinal), sessions, parts.HasFlag(CommitParts.Marks) ? KeyUnused : "");
         Append(Events, rows.Events.Unnest("e", ref next));
         if (creates) Append(CreatedSteps, rows.Steps.Unnest("d", ref next));
         else if (parts.HasFlag(CommitParts.Steps)) Append(ChangedSteps, rows.Steps.Unnest("d", ref next));
@@ -222,9 +178,7 @@ internal static class CommitStatements
         if (parts.HasFlag(CommitParts.Marks)) text.Append(Marks);
         return text.Append("\nSELECT session_id FROM won").ToString();
 
-        void Append(string part, string source, string columns = "") => text.Append(part
-            .Replace("{0}", source, StringComparison.Ordinal)
-            .Replace("{1}", parts.HasFlag(CommitParts.Marks) ? KeyUnused : "", StringComparison.Ordinal)
-            .Replace("{2}", columns, StringComparison.Ordinal));
+        void Append(string part, string source, string condition = "")
+            => text.Append(part.Replace("{0}", source, StringComparison.Ordinal).Replace("{1}", condition, StringComparison.Ordinal));
     }
 }

@@ -2,7 +2,6 @@ using Cavra.Actors.Changes;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Storage.Connections;
-using Cavra.Actors.Storage.Operations;
 using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Storage.Journal;
@@ -16,16 +15,15 @@ internal sealed class GroupCommit : IAsyncDisposable
     // Waits for real input and output are in real time, whatever clock the grains live by.
     private readonly TimeProvider _clock = TimeProvider.System;
     private readonly StorageOptions _options;
-    private readonly FormatLevelStore _format;
     private readonly CommitLane[] _lanes;
     private readonly long _timeoutTicks;
     private long _count;
     private long _bytes;
     private readonly JournalMetrics? _metrics;
 
-    internal GroupCommit(StorageConnections connections, FormatLevelStore format, TimeProvider time, ILogger logger)
+    internal GroupCommit(StorageConnections connections, TimeProvider time, ILogger logger)
     {
-        (_options, _format) = (connections.Options, format);
+        _options = connections.Options;
         _timeoutTicks = (long)(_options.AppendTimeout.TotalSeconds * _clock.TimestampFrequency);
         _metrics = _options.Meter is { } meter ? new JournalMetrics(meter, () => Interlocked.Read(ref _count)) : null;
         var knownPlans = new KnownPlans();
@@ -36,7 +34,7 @@ internal sealed class GroupCommit : IAsyncDisposable
     internal Task<AppendResult> AppendAsync(SessionCommit commit)
     {
         CommitShape.Require(commit);
-        var pending = new PendingCommit(commit, _clock.GetTimestamp() + _timeoutTicks, _format.Known);
+        var pending = new PendingCommit(commit, _clock.GetTimestamp() + _timeoutTicks);
         var count = Interlocked.Increment(ref _count);
         var bytes = Interlocked.Add(ref _bytes, pending.PayloadBytes);
         if (count > _options.AppendQueueLimit || (bytes > _options.AppendQueueLimitBytes && count > 1))

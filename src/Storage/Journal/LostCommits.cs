@@ -1,7 +1,6 @@
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Storage.Rows;
-using Cavra.Actors.Storage.Sessions;
 using Npgsql;
 
 namespace Cavra.Actors.Storage.Journal;
@@ -32,7 +31,8 @@ internal static class LostCommits
     private static AppendResult? Judge(PendingCommit pending, NpgsqlDataReader reader)
     {
         var storedSeq = reader.BigintOrNull(1);
-        if (pending.InDoubt && IsStored(pending, reader)) return new(AppendOutcome.Committed);
+        var isMine = !reader.IsDBNull(2) && pending.HeadHash is { } mine && reader.GetFieldValue<byte[]>(2).AsSpan().SequenceEqual(mine);
+        if (pending.InDoubt && isMine) return new(AppendOutcome.Committed);
         if (!reader.IsDBNull(4))
             return new(AppendOutcome.KeyUsed, Earlier: new(
                 pending.Commit.Idempotency!.Key, reader.GetString(4), reader.GetString(5), reader.GetInt32(6),
@@ -43,30 +43,19 @@ internal static class LostCommits
             if (storedSeq is not null) return new(AppendOutcome.Conflict);
             return reader.IsDBNull(3) ? null : new AppendResult(AppendOutcome.TicketBusy, new SessionId(reader.GetInt64(3)));
         }
-
-        if (storedSeq != pending.Commit.ExpectedSeq) return new(AppendOutcome.Conflict);
-        pending.UsesHead = reader.GetBoolean(2);
-        return null;
-    }
-
-    private static bool IsStored(PendingCommit pending, NpgsqlDataReader reader)
-    {
-        const int EventColumns = 11;
-        return !reader.IsDBNull(EventColumns) && pending.HeadHash is { } mine
-            && StoredEvents.Read(reader, pending.Commit.Session, EventColumns).Any(e => e.Hash.AsSpan().SequenceEqual(mine));
+        return storedSeq == pending.Commit.ExpectedSeq ? null : new AppendResult(AppendOutcome.Conflict);
     }
 
     private static string Compose()
     {
         var next = 1;
         return $"""
-            SELECT q.n, s.last_event_seq, s.has_head, t.session_id, k.route, k.body_digest, k.status, k.session_id, k.event_id, k.body, k.location, e.*
+            SELECT q.n, s.last_event_seq, e.hash, t.session_id, k.route, k.body_digest, k.status, k.session_id, k.event_id, k.body, k.location
             FROM {new Question().Unnest("q", ref next)}
             LEFT JOIN LATERAL (
-                SELECT * FROM session_positions p WHERE p.session_id = q.session_id AND p.tenant_id IS NOT DISTINCT FROM q.tenant_id LIMIT 1) s ON true
-            LEFT JOIN LATERAL (
-                SELECT {StoredEvents.Columns} FROM execution_events
-                WHERE q.in_doubt AND session_id = q.session_id AND event_id <= q.new_seq ORDER BY event_id DESC LIMIT 1) e ON true
+                SELECT p.last_event_seq FROM execution_sessions p
+                WHERE p.session_id = q.session_id AND p.tenant_id IS NOT DISTINCT FROM q.tenant_id LIMIT 1) s ON true
+            LEFT JOIN execution_events e ON e.session_id = q.session_id AND e.event_id = q.new_seq
             LEFT JOIN LATERAL (
                 SELECT o.session_id FROM execution_sessions o
                 WHERE o.tenant_id = q.tenant_id AND o.ticket_id = q.ticket_id AND o.live AND (o.parent_id IS NULL OR q.parent_id IS NOT NULL)
@@ -82,7 +71,6 @@ internal static class LostCommits
             Bigint("n", q => (long)q.Number);
             Bigint("session_id", q => q.Pending.Commit.Session.Value);
             Bigint("new_seq", q => q.Pending.NewSeq);
-            Boolean("in_doubt", q => q.Pending.InDoubt);
             Text("tenant_id", q => q.Pending.Commit.Tenant.Value);
             Text("ticket_id", q => q.Pending.Commit.Row.Static?.TicketId);
             Text("key", q => q.Pending.Commit.Idempotency?.Key);

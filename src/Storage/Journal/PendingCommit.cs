@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using Cavra.Actors.Journal;
-using Cavra.Actors.Operations;
 
 namespace Cavra.Actors.Storage.Journal;
 
@@ -9,10 +8,9 @@ internal sealed class PendingCommit
 {
     private readonly TaskCompletionSource<AppendResult> _outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    internal PendingCommit(SessionCommit commit, long expiresAt, int formatLevel)
+    internal PendingCommit(SessionCommit commit, long expiresAt)
     {
         Commit = commit;
-        UsesHead = SharesRows = formatLevel >= FormatLevel.Sixth;
         ExpiresAt = expiresAt;
         NewSeq = commit.ExpectedSeq + commit.Events.Length;
         HeadHash = commit.Events.IsEmpty ? null : ImmutableCollectionsMarshal.AsArray(commit.Events[^1].Hash);
@@ -32,18 +30,6 @@ internal sealed class PendingCommit
     internal long ExpiresAt { get; }
 
     internal bool IsCreate => Commit.ExpectedSeq == 0;
-
-    /// <summary>Whether its events may share rows.</summary>
-    internal bool SharesRows { get; }
-
-    /// <summary>
-    /// Whether its fence is the session's head and not its row. A session keeps the fence that it was created with; an append that tried the other
-    /// one loses, and is sent again (<see cref="LostCommits"/>).
-    /// </summary>
-    internal bool UsesHead { get; set; }
-
-    /// <summary>Whether the session has a head afterwards.</summary>
-    internal bool KeepsHead => UsesHead && Commit.Row.Live;
 
     /// <summary>True once it was sent and the answer was lost: it may have been kept.</summary>
     internal bool InDoubt { get; set; }

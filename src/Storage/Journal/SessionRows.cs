@@ -6,24 +6,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Storage.Journal;
 
-/// <summary>The heads of sessions: the fence, and what changes with every commit.</summary>
-internal sealed class HeadRows : RowSet<PendingCommit>
-{
-    internal HeadRows()
-    {
-        Bigint("session_id", p => p.Commit.Session.Value);
-        Text("tenant_id", p => p.Commit.Tenant.Value);
-        Bigint("expected_seq", p => p.Commit.ExpectedSeq);
-        Bigint("last_event_seq", p => p.NewSeq);
-        Bytes("head_hash", p => p.HeadHash);
-        Integer("current_step", p => p.Commit.Row.CurrentStep);
-        Instant("updated_at", p => p.Commit.Row.UpdatedAt);
-        Instant("deadline_at", p => p.Commit.Row.DeadlineAt);
-        Boolean("live", p => p.Commit.Row.Live);
-    }
-}
-
-/// <summary>The changing columns of sessions. Those that a session has in its head stay empty here (migration 0139).</summary>
+/// <summary>The changing columns of sessions whose appends name an expected sequence.</summary>
 internal class ChangedSessionRows : RowSet<PendingCommit>
 {
     private const string Expected = "expected_seq";
@@ -33,19 +16,19 @@ internal class ChangedSessionRows : RowSet<PendingCommit>
         Bigint("session_id", p => p.Commit.Session.Value);
         Text("tenant_id", p => p.Commit.Tenant.Value);
         Bigint(Expected, p => p.Commit.ExpectedSeq);
-        Bigint("last_event_seq", p => p.KeepsHead ? 0 : p.NewSeq);
-        Bytes("head_hash", p => p.KeepsHead ? [] : p.HeadHash);
+        Bigint("last_event_seq", p => p.NewSeq);
+        Bytes("head_hash", p => p.HeadHash);
         Text("state", p => WireNames<SessionState>.Name(p.Commit.Row.State));
         Text("reason", p => WireNames<SessionReason>.Name(p.Commit.Row.Reason));
         Boolean("live", p => p.Commit.Row.Live);
         Text("worker_id", p => p.Commit.Row.WorkerId?.Value);
         Text("transport_channel", p => WireNames<TransportChannel>.Name(p.Commit.Row.TransportChannel));
-        Integer("current_step", p => p.KeepsHead ? null : p.Commit.Row.CurrentStep);
+        Integer("current_step", p => p.Commit.Row.CurrentStep);
         Integer("assignment_retry_count", p => p.Commit.Row.AssignmentRetryCount);
         Instant("started_at", p => p.Commit.Row.StartedAt);
         Instant("completed_at", p => p.Commit.Row.CompletedAt);
         Instant("updated_at", p => p.Commit.Row.UpdatedAt);
-        Instant("deadline_at", p => p.KeepsHead ? null : p.Commit.Row.DeadlineAt);
+        Instant("deadline_at", p => p.Commit.Row.DeadlineAt);
     }
 
     /// <summary>The columns of <c>execution_sessions</c> among them.</summary>
@@ -95,24 +78,16 @@ internal sealed class EventRows : RowSet<EventRows.Measured>
         Bytes("hash", e => ImmutableCollectionsMarshal.AsArray(e.Event.Hash));
         Text("chunk_type", e => e.ChunkType);
         Integer("output_bytes", e => e.Bytes);
-        Text("followers", e => e.Followers);
     }
 
-    /// <summary>Adds the events of a commit.</summary>
-    /// <param name="mayShare">Every host can read rows with several events.</param>
-    internal void Add(ReadOnlySpan<StoredEvent> events, bool mayShare)
+    internal void Add(StoredEvent stored)
     {
-        while (!events.IsEmpty)
-        {
-            var (first, count) = (events[0], mayShare ? SharedRow.Count(events) : 1);
-            var (chunkType, bytes) = first.EventType == EventTypes.StepOutput ? OutputChunk.Measure(first.Payload) : default;
-            Add(new Measured(first, chunkType, bytes, SharedRow.Write(events[1..count])));
-            events = events[count..];
-        }
+        var (chunkType, bytes) = stored.EventType == EventTypes.StepOutput ? OutputChunk.Measure(stored.Payload) : default;
+        Add(new Measured(stored, chunkType, bytes));
     }
 
-    /// <summary>An event; for a step's output what kind it is of and how long; the events that share its row.</summary>
-    internal readonly record struct Measured(StoredEvent Event, string? ChunkType, int? Bytes, string? Followers);
+    /// <summary>An event, and for a step's output what kind it is of and how long.</summary>
+    internal readonly record struct Measured(StoredEvent Event, string? ChunkType, int? Bytes);
 }
 
 /// <summary>Changed steps. On create only those that are not simply pending: the rest is copied from the plan inside the server.</summary>

@@ -31,12 +31,8 @@ public sealed class FormatLevelStore
         """;
 
     private readonly DatabaseReads _database;
-    private volatile int _known;
 
     internal FormatLevelStore(DatabaseReads database) => _database = database;
-
-    /// <summary>The level that was read last.</summary>
-    internal int Known => _known;
 
     /// <summary>The name of a host's connections.</summary>
     internal static string ConnectionName(string host)
@@ -66,7 +62,7 @@ public sealed class FormatLevelStore
         cancellationToken);
 
     /// <summary>The stored level; 0 for a database that nobody has used.</summary>
-    public async Task<int> Read(CancellationToken cancellationToken) => _known = await _database.AsSystemAsync(
+    public Task<int> Read(CancellationToken cancellationToken) => _database.AsSystemAsync(
         DatabaseReads.Sql("SELECT format_level FROM installation"),
         static async (reader, token) => await reader.ReadAsync(token) ? reader.GetInt32(0) : 0,
         cancellationToken);

@@ -24,7 +24,7 @@ internal sealed class InstallationCounts(DatabaseReads database) : IInstallation
         UNION ALL SELECT 'credential_leases_open', '', '', count(*) FROM credential_leases WHERE state IN ('granted', 'leased')
         UNION ALL SELECT 'credential_lease_gaps', '', '', count(*) FROM credential_leases WHERE state = 'expired' AND ended_at > now() - interval '1 day'
         UNION ALL SELECT 'reminder_overdue_seconds', '', '', greatest(0, coalesce(extract(epoch FROM now() - min(deadline_at)), 0))
-            FROM session_positions WHERE live
+            FROM execution_sessions WHERE live
         """;
 
     public Task<ImmutableArray<InstallationCount>> Read(CancellationToken cancellationToken) =>

@@ -15,4 +15,16 @@ internal static partial class MigrationsLog
 
     [LoggerMessage(5523, LogLevel.Warning, "creating an index failed; the next start tries again, and lists that need it are slow until then")]
     internal static partial void IndexNotMade(this ILogger logger, Exception error);
+
+    [LoggerMessage(5524, LogLevel.Information, "splitting shared event rows in the background; until it ends, query every_event for older runs")]
+    internal static partial void SplittingRows(this ILogger logger);
+
+    [LoggerMessage(5525, LogLevel.Information, "finished splitting shared event rows")]
+    internal static partial void SplitRows(this ILogger logger);
+
+    [LoggerMessage(5526, LogLevel.Warning, "splitting shared event rows failed; retrying in {Seconds:0} s")]
+    internal static partial void RowsNotSplit(this ILogger logger, double seconds, Exception error);
+
+    [LoggerMessage(5527, LogLevel.Warning, "run {SessionId} has a damaged row in execution_events, so its rows were not split; verify its evidence")]
+    internal static partial void RowDamaged(this ILogger logger, long sessionId);
 }

@@ -9,7 +9,7 @@ namespace Cavra.Actors.Storage.Sessions;
 public sealed class ChainChecker
 {
     private const string HeadStatement = """
-        SELECT p.tenant_id, p.head_hash, p.last_event_seq, retention_stage IS NOT NULL FROM execution_sessions JOIN session_positions p USING (session_id)
+        SELECT tenant_id, head_hash, last_event_seq, retention_stage IS NOT NULL FROM execution_sessions
         WHERE session_id = $1 AND coalesce(retention_stage, '') NOT IN ('removing_events', 'events_removed')
         """;
     private const string EventsStatement =

@@ -9,7 +9,7 @@ namespace Cavra.Actors.Storage.Sessions;
 internal sealed class RecoveryReader(DatabaseReads database) : IRecoveryReader
 {
     private const string LiveStatement = """
-        SELECT session_id FROM session_positions
+        SELECT session_id FROM execution_sessions
         WHERE live AND session_id > $1 AND ($3::timestamptz IS NULL OR deadline_at < $3) ORDER BY session_id LIMIT $2
         """;
 

@@ -40,7 +40,7 @@ internal sealed class SessionHistories(DatabaseReads reads, PlanCache plans)
 
     /// <summary>The number of the session's last event; 0 when there is no such session.</summary>
     internal Task<long> LastSeqAsync(SessionId session) => reads.AsSystemAsync(
-        DatabaseReads.Sql("SELECT last_event_seq FROM session_positions WHERE session_id = $1", session.Value),
+        DatabaseReads.Sql("SELECT last_event_seq FROM execution_sessions WHERE session_id = $1", session.Value),
         static async (reader, token) => await reader.ReadAsync(token) ? reader.GetInt64(0) : 0);
 
     private static async Task<(TenantId Tenant, SessionStaticRow Row)?> ReadHeadAsync(NpgsqlDataReader reader, CancellationToken cancellationToken)

@@ -15,7 +15,7 @@ internal sealed class SessionList(DatabaseReads reads, PlanCache plans, int wind
 {
     private const string Columns = """
         session_id, ticket_id, runbook_id, runbook_version, runbook_digest, plan_digest, state, reason, validation_mode, environment,
-        environment_profile, sandbox_profile, transport_channel, worker_id, p.current_step, p.last_event_seq, assignment_retry_count, idempotency_key,
+        environment_profile, sandbox_profile, transport_channel, worker_id, current_step, last_event_seq, assignment_retry_count, idempotency_key,
         requested_by, created_at, started_at, completed_at, source, source_name, source_reason, parent_id
         """;
 

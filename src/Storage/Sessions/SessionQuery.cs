@@ -48,14 +48,10 @@ internal sealed class SessionQuery
         !IsLive(filter.State) && filter.TicketId is null && filter.ParentId is null && (filter.Text is not null || Terms(filter).Count() > 1);
 
     /// <summary>A page, newest first; one row more than the limit says that there is another page.</summary>
-    /// <param name="columns">Of the sessions' rows, and of <c>p</c>: their current step and last event.</param>
     internal static NpgsqlBatchCommand Page(string columns, TenantId tenant, SessionFilter filter, int window)
     {
         var query = new SessionQuery(tenant, filter, window);
-        return query.Finish($"""
-            SELECT {columns} FROM ({query.Select("*", Text(filter), filter.Limit + 1)}) page
-            CROSS JOIN LATERAL (SELECT current_step, last_event_seq FROM session_positions WHERE session_id = page.session_id LIMIT 1) p {Order}
-            """);
+        return query.Finish(query.Select(columns, Text(filter), filter.Limit + 1));
     }
 
     /// <summary>The last session of a full window; no row when the list ends within it.</summary>

@@ -15,8 +15,8 @@ internal sealed class SessionReader(DatabaseReads reads, SessionHistories histor
     private const int PageEvents = 256;
 
     private const string HeadStatement = """
-        SELECT environment, sandbox_profile, p.last_event_seq, p.live FROM execution_sessions s JOIN session_positions p USING (session_id)
-        WHERE session_id = $1 AND s.tenant_id = $2 AND coalesce(retention_stage, '') NOT IN ('removing_events', 'events_removed')
+        SELECT environment, sandbox_profile, last_event_seq, live FROM execution_sessions
+        WHERE session_id = $1 AND tenant_id = $2 AND coalesce(retention_stage, '') NOT IN ('removing_events', 'events_removed')
         """;
 
     // The first event that is wanted may share the row of an earlier one.

@@ -122,12 +122,12 @@ public sealed class EvidenceTests(ApiFixture fixture)
     /// <summary>Whoever owns the database, and even makes the host sign what it then finds, cannot change the anchor file.</summary>
     [Theory]
     [InlineData(
-        "DELETE FROM execution_events WHERE session_id = {0} AND event_id > 1; UPDATE execution_sessions s SET (last_event_seq, head_hash) = (SELECT event_id, hash FROM every_event e WHERE e.session_id = s.session_id ORDER BY event_id DESC LIMIT 1) WHERE session_id = {0}",
+        "DELETE FROM execution_events WHERE session_id = {0} AND event_id > 3; UPDATE execution_sessions s SET last_event_seq = 3, head_hash = (SELECT hash FROM execution_events e WHERE e.session_id = s.session_id AND event_id = 3) WHERE session_id = {0}",
         "the tail was cut off",
         true
     )]
-    [InlineData("UPDATE execution_events SET followers = replace(followers, 'otto', 'mallory') WHERE session_id = {0} AND event_id = 1", "edited: event 2", false)]
-    [InlineData("UPDATE execution_events SET followers = split_part(followers, E'\\n', 1) WHERE session_id = {0} AND event_id = 1", "deleted: event 3", false)]
+    [InlineData("UPDATE execution_events SET actor = 'mallory' WHERE session_id = {0} AND event_id = 2", "edited: event 2", false)]
+    [InlineData("DELETE FROM execution_events WHERE session_id = {0} AND event_id = 3", "deleted: event 3", false)]
     public async Task F06_HistoryChangedInTheDatabase_IsFound(string tampering, string what, bool onlyByAnchor)
     {
         var tenant = fixture.NewTenant();

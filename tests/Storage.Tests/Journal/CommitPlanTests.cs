@@ -10,13 +10,12 @@ namespace Cavra.Actors.Storage.Tests.Journal;
 public sealed partial class CommitPlanTests
 {
     [Theory]
-    [InlineData((int)(CommitParts.Heads | CommitParts.Steps))]
-    [InlineData((int)(CommitParts.Heads | CommitParts.Changes | CommitParts.Ends | CommitParts.Steps))]
-    [InlineData((int)(CommitParts.Changes | CommitParts.Steps))]
+    [InlineData((int)CommitParts.None)]
+    [InlineData((int)CommitParts.Steps)]
     public async Task PlanMadeForEmptyTables_ReadsOnlyTheRowsOfItsSessions(int parts)
     {
         await using var database = await TestDatabase.CreateAsync();
-        await database.ExecuteAsync("VACUUM ANALYZE session_heads, execution_sessions, execution_steps");
+        await database.ExecuteAsync("VACUUM ANALYZE execution_sessions, execution_steps");
         await using var connections = new StorageConnections(_ => (database.OwnerConnectionString, true), new());
         await using var connection = await connections.OpenAppendAsync(default);
         var statement = CommitStatements.For((CommitParts)parts);

@@ -47,7 +47,6 @@ public sealed class RightsTests(StorageFixture fixture) : IClassFixture<StorageF
     [InlineData("execution_sessions")]
     [InlineData("execution_steps")]
     [InlineData("execution_events")]
-    [InlineData("session_heads")]
     [InlineData("session_positions")]
     [InlineData("every_event")]
     [InlineData("session_plans")]

@@ -8,26 +8,22 @@ public sealed class ChainCheckerTests(StorageFixture fixture) : IClassFixture<St
     [Fact]
     public async Task Untouched_Check_Holds() => (await fixture.Storage.Chains.Check(await SessionAsync())).ShouldBeNull();
 
-    // Events 1 and 2 share a row, and so do 3 to 5.
     [Theory]
-    [InlineData("UPDATE execution_events SET payload = '{\"note\":\"other\"}' WHERE session_id = {0} AND event_id = 3", 3)]
-    [InlineData("UPDATE execution_events SET followers = replace(followers, '\"n\":2', '\"n\":7') WHERE session_id = {0} AND event_id = 3", 4)]
-    [InlineData("UPDATE execution_events SET followers = replace(followers, 'system', 'mallory') WHERE session_id = {0} AND event_id = 1", 2)]
-    [InlineData("UPDATE execution_events SET followers = 'no event' WHERE session_id = {0} AND event_id = 1", 2)]
-    [InlineData("UPDATE execution_events SET followers = split_part(followers, E'\\n', 1) WHERE session_id = {0} AND event_id = 3", 5)]
-    [InlineData(
-        "UPDATE execution_events SET followers = split_part(followers, E'\\n', 2) || E'\\n' || split_part(followers, E'\\n', 1) WHERE session_id = {0} AND event_id = 3",
-        4
-    )]
+    [InlineData("UPDATE execution_events SET payload = '{\"note\":\"other\"}' WHERE session_id = {0} AND event_id = 4", 4)]
+    [InlineData("UPDATE execution_events SET actor = 'mallory' WHERE session_id = {0} AND event_id = 2", 2)]
     [InlineData("UPDATE execution_events SET created_at = created_at + interval '1 ms' WHERE session_id = {0} AND event_id = 1", 1)]
     [InlineData("UPDATE execution_events SET hash = sha256('x') WHERE session_id = {0} AND event_id = 3", 3)]
-    [InlineData("DELETE FROM execution_events WHERE session_id = {0} AND event_id = 1", 1)]
     [InlineData("DELETE FROM execution_events WHERE session_id = {0} AND event_id = 3", 3)]
+    [InlineData("DELETE FROM execution_events WHERE session_id = {0} AND event_id = 5", 5)]
+    [InlineData(
+        "UPDATE execution_events SET event_id = CASE event_id WHEN 2 THEN -3 ELSE -2 END WHERE session_id = {0} AND event_id IN (2, 3); UPDATE execution_events SET event_id = -event_id WHERE session_id = {0} AND event_id < 0",
+        2
+    )]
     [InlineData(
         "INSERT INTO execution_events SELECT session_id, 0, tenant_id, step_number, event_type, payload, actor, worker_id, trace_id, created_at, hash FROM execution_events WHERE session_id = {0} AND event_id = 1",
         1
     )]
-    [InlineData("UPDATE session_heads SET head_hash = sha256('x') WHERE session_id = {0}", 6)]
+    [InlineData("UPDATE execution_sessions SET head_hash = sha256('x') WHERE session_id = {0}", 6)]
     public async Task F06_HistoryChanged_Check_SaysWhere(string tampering, long expected)
     {
         var session = await SessionAsync();

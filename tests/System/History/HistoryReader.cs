@@ -24,12 +24,7 @@ internal static class HistoryReader
         var events = (
             await Rows(
                 connection,
-                """
-                SELECT session_id, tenant_id, event_id, step_number, event_type, payload::text, actor, worker_id, trace_id, created_at, hash,
-                    (SELECT r.xmin::text::bigint FROM execution_events r WHERE r.session_id = e.session_id AND r.event_id <= e.event_id
-                        ORDER BY r.event_id DESC LIMIT 1)
-                FROM every_event e ORDER BY session_id, event_id
-                """,
+                "SELECT session_id, tenant_id, event_id, step_number, event_type, payload::text, actor, worker_id, trace_id, created_at, hash, xmin::text::bigint FROM execution_events ORDER BY session_id, event_id",
                 Event
             )
         ).ToLookup(e => e.Stored.SessionId);
@@ -63,9 +58,9 @@ internal static class HistoryReader
         return await Rows(
             connection,
             """
-            SELECT session_id, p.tenant_id, ticket_id, plan_digest, state, reason, p.live, worker_id, transport_channel, p.current_step,
-                p.last_event_seq, p.head_hash, assignment_retry_count, started_at, completed_at
-            FROM execution_sessions JOIN session_positions p USING (session_id) ORDER BY session_id
+            SELECT session_id, tenant_id, ticket_id, plan_digest, state, reason, live, worker_id, transport_channel, current_step, last_event_seq, head_hash,
+                assignment_retry_count, started_at, completed_at
+            FROM execution_sessions ORDER BY session_id
             """, Session);
 
         StoredSession Session(NpgsqlDataReader r)

@@ -85,7 +85,6 @@ internal sealed partial class StoredSession
             ExpectedSeq = before?.LastSeq ?? 0,
             Events = stored,
             Row = SessionRows.Row(before, after, now),
-            ChangesOnlyPosition = SessionRows.ChangesOnlyPosition(before, after),
             Steps = SessionRows.Steps(before, after),
             Hosts = SessionRows.Hosts(before, after, now),
             Assignments = assignments,

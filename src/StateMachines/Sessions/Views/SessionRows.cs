@@ -6,16 +6,20 @@ namespace Cavra.Actors.Sessions;
 internal static class SessionRows
 {
     /// <summary>The session's row; with the static columns when it is new.</summary>
-    public static SessionRow Row(Session? before, Session after, DateTimeOffset now) => WithoutPosition(after) with
+    public static SessionRow Row(Session? before, Session after, DateTimeOffset now) => new()
     {
+        State = after.State,
+        Reason = after.Reason,
+        WorkerId = SessionViews.ShownWorker(after),
+        TransportChannel = after.Placement.HasWorker ? after.Placement.Transport : after.Former?.Placement.Transport,
         CurrentStep = after.CurrentStep,
+        AssignmentRetryCount = after.AssignmentRetries,
+        StartedAt = after.StartedAt,
+        CompletedAt = after.CompletedAt,
         UpdatedAt = now,
         DeadlineAt = SessionMachine.NextDeadline(after)?.At,
         Static = before is null ? Static(after) : null,
     };
-
-    /// <summary>Whether the session's row stays as it is, but for how far the session is.</summary>
-    public static bool ChangesOnlyPosition(Session? before, Session after) => before is not null && WithoutPosition(before) == WithoutPosition(after);
 
     /// <summary>Rows of the steps that changed; all of them, with what was planned, when the session is new.</summary>
     public static ImmutableArray<StepRow> Steps(Session? before, Session after)
@@ -64,18 +68,6 @@ internal static class SessionRows
             rows = rows.Add(Assignment(@is, @is.Kind == PlacementKind.Held ? "active" : "assigned", null, now));
         return rows;
     }
-
-    private static SessionRow WithoutPosition(Session session) => new()
-    {
-        State = session.State,
-        Reason = session.Reason,
-        WorkerId = SessionViews.ShownWorker(session),
-        TransportChannel = session.Placement.HasWorker ? session.Placement.Transport : session.Former?.Placement.Transport,
-        AssignmentRetryCount = session.AssignmentRetries,
-        StartedAt = session.StartedAt,
-        CompletedAt = session.CompletedAt,
-        UpdatedAt = default,
-    };
 
     private static AssignmentRow Assignment(Placement placement, string status, string? failure, DateTimeOffset now) => new()
     {
