@@ -17,7 +17,7 @@ public sealed class FormerSecretsTests : IDisposable
     private static readonly SealedName Name = SealedName.OfCredential("demo", "cred-stored", "dev", 1766000000000);
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-former-").FullName;
 
-    public static TheoryData<int> Releases => [.. Enumerable.Range(0, StoredFormats.All.Count)];
+    public static TheoryData<int> Releases => [.. Enumerable.Range(0, StoredFormats.WithKeyFiles.Count)];
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
@@ -25,9 +25,9 @@ public sealed class FormerSecretsTests : IDisposable
     [MemberData(nameof(Releases))]
     public async Task CredentialOfAnEarlierRelease_IsInTheDatabaseAfterTheStart(int release)
     {
-        await using var database = await StoredFormats.RestoreAsync(StoredFormats.All[release]);
+        await using var database = await StoredFormats.RestoreAsync(StoredFormats.WithKeyFiles[release]);
         await database.ExecuteAsync(Row);
-        StoredFormats.CopyData(StoredFormats.All[release], Data("one"));
+        StoredFormats.CopyData(StoredFormats.WithKeyFiles[release], Data("one"));
 
         await using var host = await TestHost.Start(new() { ["DATA"] = Data("one") }, _ => database.OwnerConnectionString);
 
@@ -40,7 +40,7 @@ public sealed class FormerSecretsTests : IDisposable
         await using var first = await TestHost.Start(new() { ["CLUSTER:MEMBERSHIP"] = "postgres" });
         await first.Execute(Row);
         await first.Api.Services.GetRequiredService<SealedValues>().Put(Name, "put-at-the-first-host"u8.ToArray());
-        StoredFormats.CopyData(StoredFormats.All[0], Data("two"));
+        StoredFormats.CopyData(StoredFormats.WithKeyFiles[0], Data("two"));
 
         await using var second = await TestHost.Start(
             new() { ["CLUSTER:MEMBERSHIP"] = "postgres", ["DATA"] = Data("two") }, _ => first.Database);

@@ -33,7 +33,7 @@ public sealed class SharedKeysTests : IDisposable
             host.Api.Services.GetRequiredService<EvidenceKey>().KeyId.ShouldBe(own.KeyId);
             var listed = (await new Tenant(host, "demo").Viewer.Get("/api/v1/keys"))["keys"].EnumerateArray();
             listed.Select(k => k.GetProperty("kid").GetString()).ShouldBe([own.KeyId, other.KeyId]);
-            foreach (var format in StoredFormats.All)
+            foreach (var format in StoredFormats.WithKeyFiles)
                 EvidencePublicKey.ReadAll(await File.ReadAllTextAsync(host.Data.EvidencePublicKeys)).ShouldContain(k => k.Verify(
                     File.ReadAllBytes(Path.Combine(format, "data", "signed")), File.ReadAllBytes(Path.Combine(format, "data", "signed.sig"))));
         }
@@ -91,7 +91,7 @@ public sealed class SharedKeysTests : IDisposable
     {
         // A test host removes the folder around its data directory.
         var data = Path.Combine(Directory.CreateDirectory(Path.Combine(_folder, name)).FullName, "data");
-        StoredFormats.CopyData(StoredFormats.All[release], data);
+        StoredFormats.CopyData(StoredFormats.WithKeyFiles[release], data);
         if (first is not null) File.Copy(first.Data.InstallationKey, Path.Combine(data, "keys", "installation.key"));
         return await TestHost.Start(
             new() { ["CLUSTER:MEMBERSHIP"] = "postgres", ["DATA"] = data, ["SECRETS:KEY_FILE"] = null }, first is null ? null : _ => first.Database);

@@ -18,7 +18,7 @@ public sealed class MixedClusterTests
     [Fact]
     public async Task F04_NewFields_AreStoredOnceTheLastHostAndWorkerAreUpgraded()
     {
-        await using var database = await StoredFormats.RestoreAsync(StoredFormats.All[^1]);
+        await using var database = await StoredFormats.RestoreAsync(StoredFormats.Get(2));
         // All connections of that release have this name.
         var former = new NpgsqlConnectionStringBuilder(database.OwnerConnectionString) { ApplicationName = "cavra", Pooling = false }.ConnectionString;
         var old = new NpgsqlConnection(former);

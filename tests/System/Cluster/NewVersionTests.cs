@@ -62,6 +62,10 @@ public sealed class NewVersionTests : IDisposable
         watcher.Seen.Select(e => e["event_id"]!.GetValue<long>()).ShouldBe(Enumerable.Range(1, watcher.Seen.Count).Select(n => (long)n));
         watcher.Seen[^1]["event"]!.ToString().ShouldBe("session.completed");
         await marks.EachRanOnce(sessions.Count);
+        await using var database = NpgsqlDataSource.Create(cluster.Database + ";Pooling=false");
+        await using var incomplete = database.CreateCommand(
+            "SELECT count(*) FROM execution_sessions s WHERE last_event_seq <> (SELECT count(*) FROM execution_events WHERE session_id = s.session_id)");
+        (await incomplete.ExecuteScalarAsync()).ShouldBe(0L, "execution_events has one row per event, whichever release wrote it");
     }
 
     /// <summary>Schedules whose grains are in memory and whose reminders are gone.</summary>

@@ -7,7 +7,7 @@ namespace Cavra.Actors.Testing.Documents;
 /// <summary>
 /// What released versions left behind, kept in the repository and never rewritten: <c>tests/Stored/FORMAT/</c> with <c>rows-MIGRATION.sql</c> (the
 /// database's rows after that migration), <c>journal</c> (a worker's) and <c>data</c> (keys and a credential of a data directory, with a text that
-/// was signed). A release that stores anything differently adds a folder.
+/// was signed). <c>tests/Stored/README.md</c> explains how to record a release.
 /// </summary>
 public static class StoredFormats
 {
@@ -18,8 +18,14 @@ public static class StoredFormats
             .Order(StringComparer.Ordinal),
     ];
 
+    /// <summary>Folders of the formats that kept keys and credentials as files in the data directory.</summary>
+    public static IReadOnlyList<string> WithKeyFiles => [Get(1), Get(2)];
+
     /// <summary>When the data of format 1 was written; its approvals are open for half an hour from then.</summary>
     public static DateTimeOffset FirstWrittenAt { get; } = new(2026, 12, 20, 19, 16, 30, TimeSpan.Zero);
+
+    /// <summary>The folder of one format.</summary>
+    public static string Get(int format) => Path.Combine(WorkingCopy.Root, "tests", "Stored", format.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>Copies a release's data directory, as private as that release made it.</summary>
     public static void CopyData(string folder, string target)

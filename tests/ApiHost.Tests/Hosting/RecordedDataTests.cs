@@ -1,0 +1,59 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Credentials;
+using Cavra.Actors.Evidence.Signing;
+using Cavra.Actors.Evidence.Verification;
+using Cavra.Actors.Testing.Documents;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cavra.Actors.ApiHost.Tests.Hosting;
+
+/// <summary>This release on the data that <c>tests/Stored/record-data</c> recorded of an earlier one.</summary>
+[Trait("Tier", "Slow")]
+public sealed class RecordedDataTests
+{
+    public static TheoryData<string> Formats =>
+        [.. StoredFormats.All.Where(folder => File.Exists(Path.Combine(folder, "answers.jsonl"))).Select(folder => Path.GetFileName(folder))];
+
+    [Theory]
+    [MemberData(nameof(Formats))]
+    public async Task F04_RecordedData_Upgraded_GivesTheRecordedAnswers_AndItsApprovalCanBeDecided(string format)
+    {
+        var folder = StoredFormats.Get(int.Parse(format));
+        await using var database = await StoredFormats.RestoreAsync(folder);
+        var data = Path.Combine(Directory.CreateTempSubdirectory("cavra-recorded-").FullName, "data");
+        StoredFormats.CopyData(folder, data);
+        var age = DateTimeOffset.UtcNow - DateTimeOffset.Parse((await File.ReadAllTextAsync(Path.Combine(folder, "recorded-at"))).Trim());
+        var offset = $"{(age > TimeSpan.Zero ? '-' : '+')}{(long)age.Duration().TotalSeconds}s";
+        await using var host = await TestHost.Start(
+            new() { ["DATA"] = data, ["SECRETS:KEY_FILE"] = null, ["CLOCK_OFFSET"] = offset }, _ => database.OwnerConnectionString);
+        var admin = host.Client(host.Api.Dev.Tokens["admin"]);
+
+        var differences = new List<string>();
+        foreach (var recorded in (await File.ReadAllLinesAsync(Path.Combine(folder, "answers.jsonl"))).Select(line => JsonNode.Parse(line)!))
+        {
+            var path = recorded["path"]!.ToString();
+            differences.AddRange(FindDifferences(recorded["answer"], JsonNode.Parse((await admin.Get(path)).Text), path));
+        }
+
+        differences.ShouldBeEmpty();
+        var version = long.Parse((await database.ReadAsync("SELECT version::text FROM credentials WHERE credential_id = 'cred-stored'"))[0]);
+        using var secret = await host.Api.Services.GetRequiredService<SealedValues>()
+            .Open(SealedName.OfCredential("demo", "cred-stored", "dev", version), CancellationToken.None);
+        Encoding.UTF8.GetString(secret.GetSpan()).ShouldBe("stored-by-an-earlier-release");
+        using var key = EvidencePublicKey.FromPem((await admin.Get("/api/v1/keys"))["keys"][0].GetProperty("pem").GetString()!);
+        await using var bundle = File.OpenRead(Path.Combine(folder, "evidence.zip"));
+        BundleVerifier.Verify(bundle, [key], []).Verdict.ShouldBe(Verdict.Intact);
+        var decided = await host.Client(host.Api.Dev.Tokens["approver"])
+            .Post("/api/v1/executions/2/approve", new { step_number = 2, approved = true, notes = "after the upgrade" });
+        decided.Status.ShouldBe(200, decided.Text);
+    }
+
+    // Added fields are allowed.
+    private static IEnumerable<string> FindDifferences(JsonNode? recorded, JsonNode? current, string path) => (recorded, current) switch
+    {
+        (JsonObject before, JsonObject now) => before.SelectMany(f => FindDifferences(f.Value, now[f.Key], $"{path}.{f.Key}")),
+        (JsonArray before, JsonArray now) when before.Count == now.Count => before.SelectMany((item, at) => FindDifferences(item, now[at], $"{path}[{at}]")),
+        _ => JsonNode.DeepEquals(recorded, current) ? [] : [$"{path}: was {recorded?.ToJsonString()}, is {current?.ToJsonString()}"],
+    };
+}

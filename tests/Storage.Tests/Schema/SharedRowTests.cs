@@ -1,0 +1,108 @@
+using Cavra.Actors.Journal;
+using Cavra.Actors.Storage.Schema;
+using Cavra.Actors.Testing.Documents;
+using Cavra.Actors.Testing.Postgres;
+using Microsoft.Extensions.Logging.Abstractions;
+using Npgsql;
+using static Cavra.Actors.Storage.Tests.Journal.Samples;
+
+namespace Cavra.Actors.Storage.Tests.Schema;
+
+/// <summary>Shared event rows and session heads of format 6 become one row per event and a position in the run's row.</summary>
+public sealed class SharedRowTests
+{
+    private const string Event = "concat_ws('|', session_id, event_id, tenant_id, step_number, event_type, payload, actor, worker_id, trace_id, created_at, hash)";
+    private const string Position = "concat_ws('|', session_id, last_event_seq, head_hash, current_step, updated_at, deadline_at)";
+    private const string SharedRuns = "SELECT DISTINCT session_id::text FROM execution_events WHERE followers IS NOT NULL";
+
+    [Fact]
+    public async Task StoredData_Upgraded_HasEveryEventAndPositionInTheTables()
+    {
+        await using var database = await StoredFormats.RestoreAsync(StoredFormats.Get(6));
+        (await database.ReadAsync(SharedRuns)).ShouldNotBeEmpty();
+        (await database.ReadAsync("SELECT session_id::text FROM session_heads")).ShouldNotBeEmpty();
+        var events = await database.ReadAsync($"SELECT {Event} FROM every_event ORDER BY 1");
+        var positions = await database.ReadAsync($"SELECT {Position} FROM session_positions ORDER BY 1");
+
+        await using var storage = await OpenAsync(database);
+
+        foreach (var source in new[] { "execution_events", "every_event" })
+            (await database.ReadAsync($"SELECT {Event} FROM {source} ORDER BY 1")).ShouldBe(events);
+        foreach (var source in new[] { "execution_sessions", "session_positions" })
+            (await database.ReadAsync($"SELECT {Position} FROM {source} ORDER BY 1")).ShouldBe(positions);
+        foreach (var run in (await storage.Sessions.List(Tenant, new(), default)).Items) (await storage.Chains.Check(run.SessionId)).ShouldBeNull();
+    }
+
+    [Fact]
+    public async Task BacklogNotYetSplit_EventsAreReadFromEveryPosition_AndTheRestIsSplitInTheBackground()
+    {
+        await using var database = await StoredFormats.RestoreAsync(StoredFormats.Get(6));
+        var layout = await Migrations.ApplyAsync(database.OwnerConnectionString, Migrations.Embedded, NullLogger.Instance, default);
+        await database.ExecuteAsync("DELETE FROM shared_row_backlog");
+        await using var storage = await OpenAsync(database);
+        var all = await storage.Sessions.Events(Tenant, new(1), 0, 1000, 1 << 20, default);
+        all.Select(e => e.EventId).ShouldBe(Enumerable.Range(1, all.Length).Select(n => (long)n));
+        for (var since = 0; since < all.Length; since++)
+            (await storage.Sessions.Events(Tenant, new(1), since, 1, 1 << 20, default)).ShouldHaveSingleItem().Payload.ShouldBe(all[since].Payload);
+        (await database.ReadAsync(SharedRuns)).ShouldContain("1");
+        // Newer runs use up the batches of the start.
+        await database.ExecuteAsync($"""
+            INSERT INTO execution_sessions (session_id, tenant_id, ticket_id, runbook_id, runbook_version, runbook_digest, plan_digest, validation_mode,
+                environment, environment_profile, sandbox_profile, requested_by, created_at, state, live, last_event_seq, head_hash,
+                assignment_retry_count, updated_at)
+            SELECT 100 + n, 'other', 't', 'r', 1, 'd', 'p', 'per_step', 'dev', 'dev-flex', 'dev-flex', 'ann', now(), 'completed', false, 0, '', 0, now()
+            FROM generate_series(1, {SharedRowSplitter.MaxRunsPerBatch * SharedRowSplitter.MaxBatchesAtStart}) n;
+            INSERT INTO shared_row_backlog SELECT max(session_id) FROM execution_sessions
+            """);
+
+        await using var splitter = await SharedRowSplitter.StartAsync(database.OwnerConnectionString, layout, NullLogger.Instance, TimeProvider.System, default);
+        await splitter.Completion.WaitAsync(TimeSpan.FromMinutes(2));
+
+        (await database.ReadAsync(SharedRuns)).ShouldBeEmpty();
+        (await storage.Chains.Check(new(1))).ShouldBeNull();
+    }
+
+    [Theory]
+    [InlineData("'no event'")]
+    [InlineData("followers || E'\\n' || followers")]
+    public async Task F06_DamagedSharedRow_Upgraded_StillBreaksTheChain_AndOtherRunsAreSplit(string followers)
+    {
+        await using var database = await StoredFormats.RestoreAsync(StoredFormats.Get(6));
+        await database.ExecuteAsync($"UPDATE execution_events SET followers = {followers} WHERE session_id = 2 AND event_id = 1");
+
+        await using var storage = await OpenAsync(database);
+
+        (await storage.Chains.Check(new(2))).ShouldNotBeNull();
+        (await database.ReadAsync(SharedRuns)).ShouldBe(["2"]);
+    }
+
+    [Fact]
+    public async Task Format6Host_WritesASharedRowAndAHead_BothAreConverted_AndThisHostContinuesTheRun()
+    {
+        await using var database = await TestDatabase.CreateAsync();
+        await using var storage = await OpenAsync(database);
+        var create = Create(NewSession());
+        var next = After(create, 2);
+        await storage.Journal.Append(create);
+        var (first, second) = (next.Events[0], next.Events[1]);
+        var follower = $"{second.EventType}\t1\tsystem\tw1\t{Convert.ToBase64String(second.Hash.AsSpan())}\t{second.Payload}";
+        await using var writer = NpgsqlDataSource.Create(database.ConnectionStringFor("cavra_writer") + ";Pooling=false");
+        await using var command = writer.CreateCommand($"""
+            WITH won AS (UPDATE execution_sessions SET last_event_seq = 0, head_hash = '' RETURNING session_id, tenant_id), head AS (
+                INSERT INTO session_heads SELECT session_id, tenant_id, 4, '\x{Convert.ToHexString(second.Hash.AsSpan())}', 1, now() FROM won)
+            INSERT INTO execution_events (session_id, event_id, tenant_id, step_number, event_type, payload, actor, worker_id, trace_id, created_at, hash, followers)
+            SELECT session_id, 3, tenant_id, 1, '{first.EventType}', '{first.Payload}', 'system', 'w1', '{first.TraceId}', '{first.CreatedAt:O}',
+                '\x{Convert.ToHexString(first.Hash.AsSpan())}', '{follower}' FROM won
+            """);
+
+        await command.ExecuteNonQueryAsync();
+
+        (await database.ReadAsync("SELECT count(*) || ' ' || count(followers) FROM execution_events")).ShouldBe(["4 0"]);
+        (await database.ReadAsync("SELECT last_event_seq || ' ' || has_head FROM session_positions")).ShouldBe(["4 false"]);
+        (await storage.Journal.Append(After(next))).Outcome.ShouldBe(AppendOutcome.Committed);
+        (await storage.Chains.Check(create.Session)).ShouldBeNull();
+    }
+
+    private static Task<PostgresStorage> OpenAsync(TestDatabase database) =>
+        PostgresStorage.OpenAsync(database.OwnerConnectionString, new(), _ => null, TimeProvider.System, NullLoggerFactory.Instance);
+}

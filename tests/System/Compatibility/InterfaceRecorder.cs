@@ -1,0 +1,124 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.Testing;
+using Npgsql;
+
+namespace Cavra.Actors.SystemTests.Compatibility;
+
+/// <summary>Runs one scenario against an installation of any release and notes the names in its routes, MCP answers, metrics and tables.</summary>
+internal sealed class InterfaceRecorder(RunningInstallation installation) : IDisposable
+{
+    private const string Runbook = """
+        runbook_id: rb-recorded
+        title: Asks a person, then fails and rolls back
+        owner: sre
+        environments: [dev]
+        steps:
+          - {name: Change, command: [echo, changed], critical: true, rollback: {command: [echo, undone]}}
+          - {name: Fail, shell: true, command: exit 3, confidence_score: 0.99}
+        """;
+
+    private static readonly string[] Tables = ["execution_sessions", "execution_steps", "execution_events", "agent_worker_assignments"];
+    private readonly HttpClient _http = installation.Client();
+    private readonly SessionClient _client = new(installation);
+    private readonly InterfaceSnapshot _snapshot = new();
+
+    internal async Task<InterfaceSnapshot> RecordAsync()
+    {
+        new OpenApiNames(JsonNode.Parse(await GetAsync("/openapi/v1.json"))!).AddTo(_snapshot);
+        using (var approver = installation.Client("approver")) await approver.GetStringAsync(new Uri("/api/v1/approvals", UriKind.Relative));
+        await _client.Put("rb-recorded", Runbook);
+        var run = await RecordToolsAsync();
+        foreach (var path in new[] { "executions", "executions/{id}", "executions/{id}/events", "runbooks", "workers", "me" })
+        {
+            var answer = await GetAsync("/api/v1/" + path.Replace("{id}", $"{run}", StringComparison.Ordinal));
+            _snapshot.Add($"answer of GET /api/v1/{path}", InterfaceSnapshot.ListFields(JsonNode.Parse(answer)));
+        }
+
+        var types = (await GetAsync("/metrics")).Split('\n').Where(line => line.StartsWith("# TYPE ", StringComparison.Ordinal));
+        _snapshot.Add("metrics", types.Select(line => line["# TYPE ".Length..].Replace(' ', ':')));
+        foreach (var table in Tables)
+        {
+            _snapshot.Add($"table {table}", await QueryAsync(
+                $"SELECT column_name || ':' || udt_name FROM information_schema.columns WHERE table_name = '{table}'"));
+        }
+
+        _snapshot.Add("event types in execution_events", await QueryAsync($"SELECT event_type FROM execution_events WHERE session_id = {run}"));
+        return _snapshot;
+    }
+
+    /// <summary>Calls an MCP tool, which must succeed, and returns the text of its answer.</summary>
+    internal async Task<string> CallToolAsync(string name, JsonObject arguments)
+    {
+        var result = await SendMcpAsync("tools/call", new() { ["name"] = name, ["arguments"] = arguments });
+        (result["isError"]?.GetValue<bool>() ?? false).ShouldBeFalse(result.ToJsonString());
+        return result["content"]![0]!["text"]!.ToString();
+    }
+
+    public void Dispose()
+    {
+        _http.Dispose();
+        _client.Dispose();
+    }
+
+    /// <returns>The id of the run that ended.</returns>
+    private async Task<long> RecordToolsAsync()
+    {
+        foreach (var tool in (await SendMcpAsync("tools/list", []))["tools"]!.AsArray())
+            _snapshot.Add($"mcp {tool!["name"]} arguments", (tool["inputSchema"]!["properties"]?.AsObject() ?? []).Select(p => p.Key));
+        await RecordToolAsync("find_runbooks", []);
+        await RecordToolAsync("read_runbook", new() { ["runbook_id"] = "rb-recorded" });
+        await RecordToolAsync("preview_run", new() { ["runbook_id"] = "rb-recorded", ["ticket_id"] = "T-1", ["environment_profile"] = "dev-flex" });
+        await RecordToolAsync("propose_runbook", new() { ["runbook_id"] = "rb-recorded", ["source"] = Runbook + "\ndescription: New", ["reason"] = "r" });
+        var run = await StartWaitingRunAsync("T-1");
+        await RecordToolAsync("get_run", new() { ["run"] = run });
+        _snapshot.Add("live run", await QueryAsync($"SELECT 'last_event_seq' FROM execution_sessions WHERE session_id = {run} AND last_event_seq > 0"));
+        await _client.Approve(run, 1);
+        await _client.FollowToEnd(run);
+        await RecordToolAsync("get_run", new() { ["run"] = run });
+        await RecordToolAsync("list_runs", []);
+        (await CallToolAsync("read_output", new() { ["run"] = run, ["step"] = 1 })).ShouldContain("changed");
+        var cancelled = await StartWaitingRunAsync("T-2");
+        await RecordToolAsync("cancel_run", new() { ["run"] = cancelled, ["reason"] = "r" });
+        await _client.FollowToEnd(cancelled);
+        return run;
+    }
+
+    private async Task<long> StartWaitingRunAsync(string ticket)
+    {
+        var started = await RecordToolAsync(
+            "start_run", new() { ["runbook_id"] = "rb-recorded", ["ticket_id"] = ticket, ["environment_profile"] = "dev-flex", ["reason"] = "r" });
+        var run = started["session_id"]!.GetValue<long>();
+        await _client.FollowTo(run, "approval.notified");
+        return run;
+    }
+
+    private async Task<JsonNode> RecordToolAsync(string name, JsonObject arguments)
+    {
+        var answer = JsonNode.Parse(await CallToolAsync(name, arguments))!;
+        _snapshot.Add($"mcp {name} answer", InterfaceSnapshot.ListFields(answer));
+        return answer;
+    }
+
+    private async Task<JsonNode> SendMcpAsync(string method, JsonObject parameters)
+    {
+        var message = new JsonObject { ["jsonrpc"] = "2.0", ["id"] = 1, ["method"] = method, ["params"] = parameters };
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/mcp");
+        request.Content = new StringContent(message.ToJsonString(), Encoding.UTF8, "application/json");
+        request.Headers.Add("Accept", "application/json, text/event-stream");
+        using var response = await _http.SendAsync(request);
+        var text = await response.Content.ReadAsStringAsync();
+        return JsonNode.Parse(text[text.IndexOf('{', StringComparison.Ordinal)..])!["result"].ShouldNotBeNull(text);
+    }
+
+    private Task<string> GetAsync(string path) => _http.GetStringAsync(new Uri(path, UriKind.Relative));
+
+    private async Task<List<string>> QueryAsync(string query)
+    {
+        await using var database = NpgsqlDataSource.Create(installation.Dev.Database + ";Pooling=false");
+        await using var command = database.CreateCommand(query);
+        await using var reader = await command.ExecuteReaderAsync();
+        var rows = new List<string>();
+        while (await reader.ReadAsync()) rows.Add(reader.GetString(0));
+        return rows;
+    }
+}
