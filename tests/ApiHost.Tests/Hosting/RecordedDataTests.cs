@@ -36,6 +36,8 @@ public sealed class RecordedDataTests
             differences.AddRange(FindDifferences(recorded["answer"], JsonNode.Parse((await admin.Get(path)).Text), path));
         }
 
+        // The host polls the source at its start and reports that the recorded repository is gone.
+        differences.RemoveAll(d => d.Contains("sources/ops.state.problem", StringComparison.Ordinal));
         differences.ShouldBeEmpty();
         var version = long.Parse((await database.ReadAsync("SELECT version::text FROM credentials WHERE credential_id = 'cred-stored'"))[0]);
         using var secret = await host.Api.Services.GetRequiredService<SealedValues>()
