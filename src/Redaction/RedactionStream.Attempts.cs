@@ -11,6 +11,9 @@ public sealed partial class RedactionStream
     private const int LongestHeading = 80;
     private const int LikelyAnchor = 4;
 
+    /// <summary>While matches are collected, repeated attempts are kept apart up to this number.</summary>
+    private const int MaxSeparateAttempts = 32;
+
     /// <summary>A rule whose anchor was found.</summary>
     [StructLayout(LayoutKind.Auto)]
     private struct Attempt
@@ -46,7 +49,15 @@ public sealed partial class RedactionStream
             return;
         }
 
-        if (definition.IsBlock && _attempts.Exists(a => a.IsMatch && a.Rule == rule))
+        if (definition.Id == BuiltInRules.PrivateKey && IsInBlock())
+            return;
+        if (definition.EndsKeyBody)
+        {
+            MaskKeyBody(start, definition.Id);
+            return;
+        }
+
+        if (definition.CheckContext?.Invoke(text[Math.Max(0, end - Context)..end]) == false)
             return;
         if (definition.AtWordStart && start > 0 && IsWord(text[start - 1]))
             return;
@@ -67,6 +78,8 @@ public sealed partial class RedactionStream
         if (definition.Parts.Length > 0)
             _attempts.Add(attempt);
     }
+
+    private bool IsInBlock() => _attempts.Exists(a => a.IsMatch && _rules.Rules[a.Rule].IsBlock);
 
     private static bool IsAnchor(RedactionRule rule, ReadOnlySpan<byte> text)
     {
@@ -89,8 +102,8 @@ public sealed partial class RedactionStream
             var attempt = attempts[i];
             var rule = _rules.Rules[attempt.Rule];
             var goesOn = attempt.IsMatch && rule.IsBlock ? InBlock(ref attempt, b, position) : Advance(ref attempt, rule, b, position);
-            if (!goesOn && IsUndecided(attempt, rule) && !IsMessage(attempt, b)) Match(ref attempt, rule);
-            if (goesOn && !IsRepeat(attempts[..kept], attempt, rule))
+            if (!goesOn && IsUndecided(attempt, rule) && IsSecret(attempt, rule, b)) Match(ref attempt, rule);
+            if (goesOn && ((_matches is not null && kept < MaxSeparateAttempts) || !IsRepeat(attempts[..kept], attempt, rule)))
                 attempts[kept++] = attempt;
         }
 
@@ -126,17 +139,27 @@ public sealed partial class RedactionStream
             && _text.Span[(int)(attempt.Start - _origin)..(int)(position - _origin)].IndexOf(needed) < 0
         )
             return false;
-        if (IsUndecided(attempt, rule) && MessageWords.MayBecome(Before(attempt), Value(attempt)))
+        if (IsUndecided(attempt, rule) && NeedsMoreText(attempt, rule))
             return true;
+        if (!attempt.IsMatch && rule.CheckValue?.Invoke(Value(attempt), 0) == false)
+        {
+            attempt.MaskStart = long.MaxValue;
+            return false;
+        }
+
         Match(ref attempt, rule);
         return rule.IsBlock || rule.MaskTo == rule.Parts.Length;
     }
 
-    /// <summary>Whether a value has begun that may be a word of a message.</summary>
+    /// <summary>Whether a value has begun that is not yet known to be a secret.</summary>
     private static bool IsUndecided(in Attempt attempt, RedactionRule rule) =>
-        rule.MayBeMessage && !attempt.IsMatch && attempt.MaskStart < long.MaxValue;
+        (rule.MayBeMessage || rule.CheckValue is not null) && !attempt.IsMatch && attempt.MaskStart < long.MaxValue;
 
-    private bool IsMessage(in Attempt attempt, byte next) => MessageWords.Has(Before(attempt), Value(attempt), next);
+    private bool NeedsMoreText(in Attempt attempt, RedactionRule rule) =>
+        rule.CheckValue is null ? MessageWords.MayBecome(Before(attempt), Value(attempt)) : Value(attempt).Length < RedactionRule.MaxCheckedValue;
+
+    private bool IsSecret(in Attempt attempt, RedactionRule rule, byte next) =>
+        rule.CheckValue?.Invoke(Value(attempt), next) ?? !MessageWords.Has(Before(attempt), Value(attempt), next);
 
     private ReadOnlySpan<byte> Before(in Attempt attempt) => _text.Span[..(int)(attempt.MaskStart - _origin)];
 
@@ -148,7 +171,7 @@ public sealed partial class RedactionStream
         foreach (ref var attempt in CollectionsMarshal.AsSpan(_attempts))
         {
             var rule = _rules.Rules[attempt.Rule];
-            if (IsUndecided(attempt, rule) && !IsMessage(attempt, (byte)'\n')) Match(ref attempt, rule);
+            if (IsUndecided(attempt, rule) && IsSecret(attempt, rule, (byte)'\n')) Match(ref attempt, rule);
         }
     }
 
@@ -169,6 +192,7 @@ public sealed partial class RedactionStream
             _redactor.Count(rule.Id);
         attempt.IsMatch = true;
         AddMask(attempt.MaskStart, attempt.MaskEnd);
+        _matches?[(attempt.Rule, attempt.Start)] = new(rule.Id, (int)attempt.MaskStart, (int)attempt.MaskEnd);
     }
 
     /// <summary>
@@ -177,10 +201,11 @@ public sealed partial class RedactionStream
     /// </summary>
     private static bool IsRepeat(ReadOnlySpan<Attempt> older, in Attempt attempt, RedactionRule rule)
     {
-        if (attempt.Part < 0 || (attempt.IsMatch && rule.IsBlock))
+        // An older attempt does not stand for one whose own value is still to be checked.
+        if (attempt.Part < 0 || (attempt.IsMatch && rule.IsBlock) || (rule.CheckValue is not null && !attempt.IsMatch))
             return false;
         var part = rule.Parts[attempt.Part];
-        var isEnough = part.Max == RulePart.Open && attempt.Count == Math.Max(1, part.Min);
+        var isEnough = part.Max == RulePart.Open && (attempt.Count == Math.Max(1, part.Min) || rule.CheckValue is not null);
         if (attempt.Count > 1 && !isEnough)
             return false;
         foreach (var other in older)
@@ -189,6 +214,7 @@ public sealed partial class RedactionStream
                 && other.Part == attempt.Part
                 && (isEnough ? other.Count >= attempt.Count : other.Count == attempt.Count)
                 && !(other.IsMatch && rule.IsBlock)
+                && (rule.CheckValue is null || other.IsMatch)
             )
                 return true;
         return false;

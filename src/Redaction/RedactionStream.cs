@@ -11,7 +11,7 @@ namespace Cavra.Actors.Redaction;
 public sealed partial class RedactionStream : IDisposable
 {
     /// <summary>Shown bytes that are kept: to see what stands before a word, and how long a line was.</summary>
-    private const int Context = 96;
+    internal const int Context = 96;
 
     /// <summary>This much of a value's beginning is masked when the stream ends with it.</summary>
     private const int SurePrefix = 8;
@@ -39,6 +39,9 @@ public sealed partial class RedactionStream : IDisposable
     private long _lastValueEnd = -1;
 
     private readonly bool _isCounted;
+
+    /// <summary>Only during <see cref="FindMatches"/>.</summary>
+    private Dictionary<(int Rule, long Start), RuleMatch>? _matches;
 
     internal RedactionStream(Redactor redactor, bool isCounted = true) =>
         (_redactor, _rules, _mask, _isCounted) = (redactor, redactor.Rules.Table, MaskFound, isCounted);
@@ -135,6 +138,15 @@ public sealed partial class RedactionStream : IDisposable
         }
     }
 
+    /// <summary>Returns each rule's matches in a whole text. Unlike <see cref="Find"/>, overlapping matches stay separate.</summary>
+    internal IReadOnlyCollection<RuleMatch> FindMatches(ReadOnlySpan<byte> text)
+    {
+        var matches = _matches = [];
+        Find(text);
+        _matches = null;
+        return matches.Values;
+    }
+
     /// <summary>Zeroes what is kept.</summary>
     public void Dispose()
     {
@@ -187,7 +199,7 @@ public sealed partial class RedactionStream : IDisposable
     /// <summary>From where on bytes must wait.</summary>
     private long Held(bool isPatient)
     {
-        var held = _decoded.Start(Length, isPatient);
+        var held = Math.Min(_decoded.Start(Length, isPatient), GetHeldKeyBody(isPatient));
         foreach (var node in (ReadOnlySpan<int>)[_node, _unwrapped])
             if (node > 0)
                 held = Math.Min(held, _origin + _secrets!.Start(node, _text.Span, _text.Length));

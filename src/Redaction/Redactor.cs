@@ -32,6 +32,16 @@ public sealed class Redactor(RedactionRules rules) : IDisposable
 
     internal Lock Gate { get; } = new();
 
+    /// <summary>Whether any value is registered.</summary>
+    public bool HasValues
+    {
+        get
+        {
+            lock (Gate)
+                return _registered.Count > 0;
+        }
+    }
+
     /// <summary>How often each rule masked something: ids of rules, <c>value:ID</c> for registered values. In the order of their ids.</summary>
     public ImmutableArray<RedactionCount> Counts
     {

@@ -13,7 +13,7 @@ namespace Cavra.Actors.Redaction;
 public sealed record WrittenSecret(int Line, int Column, string Kind)
 {
     // Words before names: a password behind a keyword is as often a placeholder, a name or a path.
-    private static readonly string[] Doubtful = ["keyword", "authorization", "cookie", "jwt", "password_hash"];
+    private static readonly string[] Doubtful = ["keyword", "authorization", "cookie", "jwt", "password_hash", "pgpass"];
 
     private static readonly RedactionRules Rules = RedactionRules.BuiltIn.With(WrittenRules.All(), Doubtful);
 
@@ -48,7 +48,7 @@ public sealed record WrittenSecret(int Line, int Column, string Kind)
     /// <inheritdoc/>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"line {Line}, column {Column}: {Message}");
 
-    private static bool IsAllowed(string text, int from, int to)
+    internal static bool IsAllowed(string text, int from, int to)
     {
         var before = from == 0 ? 0 : text.LastIndexOf('\n', Math.Max(0, from - 2)) + 1;
         return Allowing.Any(word => text.AsSpan(before..to).Contains(word, StringComparison.OrdinalIgnoreCase));
@@ -71,7 +71,7 @@ public sealed record WrittenSecret(int Line, int Column, string Kind)
     }
 
     /// <summary>What somebody searches for, in quotes.</summary>
-    private static bool IsHeadingAlone(string text, int start)
+    internal static bool IsHeadingAlone(string text, int start)
     {
         const string Dashes = "-----";
         if (!text.AsSpan(start).StartsWith(Dashes)) return false;

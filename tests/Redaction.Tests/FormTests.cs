@@ -99,11 +99,12 @@ public sealed class FormTests
     }
 
     [Fact]
-    public void E02_MultiLineValue_IsMaskedLineByLine()
+    public void E02_MultiLineJson_IsMaskedByField()
     {
         using var redactor = Shown.With("{\n  \"user\": \"app\",\n  \"key\": \"0123456789\"\n}\n");
-        Shown.Of(redactor, "1: \"key\": \"0123456789\"\n2: ok").ShouldBe("1: ***\n2: ok");
-        Shown.Of(redactor, "> {\r\n  \"user\": \"app\",\r\n  \"key\": \"0123456789\"\r\n} <").ShouldBe("> *** <");
+        Shown.Of(redactor, "1: \"key\": \"0123456789\"\n2: ok").ShouldBe("1: \"key\": \"***\"\n2: ok");
+        Shown.Of(redactor, "> {\r\n  \"user\": \"app\",\r\n  \"key\": \"0123456789\"\r\n} <")
+            .ShouldBe("> {\r\n  \"user\": \"app\",\r\n  \"key\": \"***\"\r\n} <");
     }
 
     [Theory]

@@ -197,6 +197,11 @@ public sealed class RuleTests
     [InlineData("curl -u a:b ")]
     [InlineData("mysql \"-p -p' -pcurl -u")]
     [InlineData("token: token: is ")]
+    [InlineData("auth=YWJjOmRlZmd")]
+    [InlineData("requirepass ")]
+    [InlineData("login a password ")]
+    [InlineData("db:5432:a:")]
+    [InlineData("MHcCAQEE")]
     [InlineData("x")]
     [InlineData("ab")]
     public void E06_HostileText_HoldsLittle(string piece)

@@ -3,6 +3,10 @@ namespace Cavra.Actors.Redaction.Rules;
 /// <summary>What looks like a secret wherever it stands: keywords, shapes of well-known tokens, private keys.</summary>
 internal static class BuiltInRules
 {
+    internal const string PrivateKey = "private_key";
+
+    internal static readonly string[] KeyKinds = ["", "RSA ", "EC ", "DSA ", "OPENSSH ", "ENCRYPTED "];
+
     private const string Keywords =
         "password|passwd|passphrase|passcode|secret|token|credential|credentials|apikey|api_key|api-key|access_key|access-key|accesskey|secret_key|secret-key"
         + "|secretkey|secret_key_base|private_key|private-key|privatekey|encryption_key|signing_key|master_key|account_key|accountkey|auth_key|authkey|session_key";
@@ -90,15 +94,16 @@ internal static class BuiltInRules
         foreach (var (id, pattern) in Patterns)
             rules.Add(PatternReader.Read(id, pattern));
         rules.AddRange(ProgramRules.All());
-        rules.Add(PatternReader.Read("private_key", "-----BEGIN [A-Z0-9 ]{0,64}-{5}") with { Holding = "PRIVATE KEY"u8.ToArray(), IsBlock = true });
-        rules.Add(PatternReader.Read("private_key", $"(?:{string.Join('|', EncodedHeadings())})[A-Za-z0-9+/=_-]*"));
+        rules.AddRange(CredentialFileRules.All());
+        rules.Add(PatternReader.Read(PrivateKey, "-----BEGIN [A-Z0-9 ]{0,64}-{5}") with { Holding = "PRIVATE KEY"u8.ToArray(), IsBlock = true });
+        rules.Add(PatternReader.Read(PrivateKey, $"(?:{string.Join('|', EncodedHeadings())})[A-Za-z0-9+/=_-]*"));
         return rules.ToImmutable();
     }
 
     // As in the client-key-data of a kubeconfig.
     private static IEnumerable<string> EncodedHeadings()
     {
-        foreach (var kind in new[] { "", "RSA ", "EC ", "DSA ", "OPENSSH ", "ENCRYPTED " })
+        foreach (var kind in KeyKinds)
         {
             var bytes = Encoding.ASCII.GetBytes($"-----BEGIN {kind}PRIVATE KEY");
             yield return Convert.ToBase64String(bytes[..(bytes.Length / 3 * 3)]);

@@ -9,9 +9,18 @@ internal sealed record RulePart(ByteSet Bytes, int Min, int Max)
     internal const int Open = int.MaxValue;
 }
 
+/// <summary>Checks the text that ends with a rule's anchor: at most <see cref="RedactionStream.Context"/> bytes.</summary>
+internal delegate bool ContextCheck(ReadOnlySpan<byte> before);
+
+/// <summary>Checks a value once it has ended or has <see cref="RedactionRule.MaxCheckedValue"/> bytes.</summary>
+/// <param name="next">The byte that ended it; 0 if it continues.</param>
+internal delegate bool ValueCheck(ReadOnlySpan<byte> value, byte next);
+
 /// <summary>One pattern: fixed words to look for, then parts.</summary>
 internal sealed record RedactionRule
 {
+    internal const int MaxCheckedValue = 128;
+
     internal required string Id { get; init; }
 
     /// <summary>Words, one of which begins every match; lower case when case does not count.</summary>
@@ -44,6 +53,15 @@ internal sealed record RedactionRule
 
     /// <summary>What it finds may be a word of a message: <see cref="MessageWords"/>.</summary>
     internal bool MayBeMessage { get; init; }
+
+    /// <summary>The rule applies only where this accepts the preceding text.</summary>
+    internal ContextCheck? CheckContext { get; init; }
+
+    /// <summary>A match counts only if this accepts its value.</summary>
+    internal ValueCheck? CheckValue { get; init; }
+
+    /// <summary>The anchor is the END line of a private key: the base64 lines before it are masked.</summary>
+    internal bool EndsKeyBody { get; init; }
 
     /// <summary>Whether a match may end with this part: nothing after it is needed.</summary>
     internal bool MayEndIn(int part)

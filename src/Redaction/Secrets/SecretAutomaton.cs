@@ -56,7 +56,7 @@ internal sealed class SecretAutomaton : IDisposable
         var owner = 0;
         using var forms = new SecretForms(form => AddPieces(nodes, form, owner));
         for (; owner < values.Count; owner++)
-            forms.Each(values[owner].Span);
+            CredentialFields.SelectSecrets(values[owner].Span, forms.Each);
         return new SecretAutomaton(nodes);
     }
 

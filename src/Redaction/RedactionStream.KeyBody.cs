@@ -1,0 +1,82 @@
+using System.Buffers;
+
+namespace Cavra.Actors.Redaction;
+
+/// <summary>
+/// Masks the body of a private key whose BEGIN line is missing, as in the output of <c>tail</c>. Only the END line identifies it, so trailing base64
+/// lines are held back. The search runs backwards from the end of each piece and costs nothing per byte.
+/// </summary>
+public sealed partial class RedactionStream
+{
+    /// <summary>Enough for an 8192-bit RSA key.</summary>
+    private const int MaxKeyBody = 8 * 1024;
+
+    private const int MinFullLine = 60;
+    private const int MaxFullLine = 76;
+    private const int MinEncodedLine = 8;
+    private const int MaxEndLine = 32;
+
+    /// <summary>The last line of the data, and PGP's checksum.</summary>
+    private const int MaxShortLines = 2;
+
+    private static readonly SearchValues<byte> Base64Bytes =
+        SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/="u8);
+
+    /// <summary>Masks the base64 lines before the END line whose text begins at <paramref name="endLine"/>.</summary>
+    private void MaskKeyBody(int endLine, string rule)
+    {
+        var lineStart = FindLineStart(endLine);
+        if (lineStart <= 0 || _text.Span[lineStart..endLine].ContainsAnyExcept(" \t"u8)) return;
+        var start = FindKeyBody(lineStart, out _);
+        if (start == lineStart) return;
+        // The indentation may have been shown already.
+        start += _text.Span[start..].IndexOfAnyExcept(" \t"u8);
+        if (_isCounted) _redactor.Count(rule);
+        AddMask(_origin + start, _origin + lineStart - 1);
+        _matches?.TryAdd((-1, _origin + start), new(rule, start, lineStart - 1));
+    }
+
+    /// <summary>Returns where the bytes begin that may still turn out to be a key's body.</summary>
+    private long GetHeldKeyBody(bool isPatient)
+    {
+        var lineStart = FindLineStart(_text.Length);
+        if (lineStart < 0) return Length;
+        var line = _text.Span[lineStart..].TrimStart(" \t"u8).TrimEnd((byte)'\r');
+        var marker = "-----END "u8;
+        var isEndLine = !line.IsEmpty && (marker.StartsWith(line) || (line.StartsWith(marker) && line.Length <= MaxEndLine));
+        if (!isEndLine && (line.Length > MaxFullLine || line.ContainsAnyExcept(Base64Bytes))) return Length;
+        var start = FindKeyBody(lineStart, out var hasKeyWidth);
+        // After a silence, only lines as wide as those of OpenSSL and OpenSSH stay held.
+        return (!isPatient && !hasKeyWidth) || (start == lineStart && (isEndLine || line.IsEmpty)) ? Length : _origin + start;
+    }
+
+    /// <summary>Returns the start of the base64 lines before <paramref name="end"/>, which it returns if there are none.</summary>
+    private int FindKeyBody(int end, out bool hasKeyWidth)
+    {
+        var (start, at, shortLines, hasFullLine) = (end, end, 0, false);
+        hasKeyWidth = false;
+        while (at > 0 && FindLineStart(at - 1) is var lineStart and >= 0 && end - lineStart <= MaxKeyBody)
+        {
+            var line = _text.Span[lineStart..(at - 1)].TrimStart(" \t"u8).TrimEnd((byte)'\r');
+            if (line.IsEmpty || line.Length > MaxFullLine || line.ContainsAnyExcept(Base64Bytes)) break;
+            var isEncoded = line.Length >= MinEncodedLine && line[1..].ContainsAnyInRange((byte)'A', (byte)'Z')
+                && line.ContainsAnyInRange((byte)'a', (byte)'z');
+            // Long runs of zero bytes are all A.
+            if (line.Length >= MinFullLine && (isEncoded || line.StartsWith("AAAA"u8)))
+                (start, hasFullLine, hasKeyWidth) = (lineStart, true, hasKeyWidth || line.Length is 64 or 70);
+            else if (hasFullLine || ++shortLines > MaxShortLines) break;
+            else if (start == at && isEncoded && line.Length % 2 == 0) start = lineStart;
+            at = lineStart;
+        }
+
+        return start;
+    }
+
+    /// <summary>Returns the start of the line that ends at <paramref name="end"/>; -1 if the line is longer than the context.</summary>
+    private int FindLineStart(int end)
+    {
+        var from = Math.Max(0, end - Context);
+        var lineBreak = _text.Span[from..end].LastIndexOf((byte)'\n');
+        return lineBreak >= 0 ? from + lineBreak + 1 : _origin == 0 && end < Context ? 0 : -1;
+    }
+}

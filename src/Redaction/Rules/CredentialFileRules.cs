@@ -1,0 +1,156 @@
+using System.Buffers;
+using System.Buffers.Text;
+
+namespace Cavra.Actors.Redaction.Rules;
+
+/// <summary>Passwords in the files and answers of Redis, PostgreSQL, netrc and Docker, and private keys that lack their BEGIN line.</summary>
+internal static class CredentialFileRules
+{
+    private const string Redis = "requirepass|masterauth|primaryauth";
+    private const string Base64Lines = @"[A-Za-z0-9+/=\r\n]*";
+
+    private static readonly SearchValues<byte> Separators = SearchValues.Create(" \t\r\n\"'"u8);
+    private static readonly SearchValues<byte> HostBytes =
+        SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-*/"u8);
+    private static readonly SearchValues<byte> HexBytes = SearchValues.Create("0123456789abcdefABCDEF"u8);
+
+    // What follows "password" in messages and in PAM's configuration.
+    private static readonly HashSet<string> MessageWords = new(
+        ("authentication changed change checked expired expires expiry failed failure for from incorrect invalid is has must not "
+            + "policy prompt required reset set updated was wrong mismatch accepted rejected and or to in of file include "
+            + "optional requisite sufficient").Split(' '),
+        StringComparer.OrdinalIgnoreCase);
+
+    internal static IEnumerable<RedactionRule> All() => [.. RedisRules(), .. NetrcRules(), PgpassRule(), DockerRule(), .. KeyRules()];
+
+    private static IEnumerable<RedactionRule> RedisRules() =>
+    [
+        Keyword($@"(?i)(?:{Redis})[ \t]{{0,8}}[=:]{{0,1}}[ \t]{{0,8}}""([^""\r\n]+)") with { CheckValue = IsQuotedValue },
+        Keyword($@"(?i)(?:{Redis})[ \t]{{0,8}}[=:]{{0,1}}[ \t]{{0,8}}'([^'\r\n]+)") with { CheckValue = IsQuotedValue },
+        Keyword($@"(?i)(?:{Redis})[ \t=:]{{1,8}}([^\s""']+)") with { MayBeMessage = true },
+        Keyword(@"(?:sentinel auth-pass )[^\s]{1,128}[ \t]{1,8}[""']{0,1}([^\s""']+)"),
+        // CONFIG GET without a terminal, in the wire protocol, on a terminal, and as CSV, JSON or a RESP3 map.
+        Keyword($@"(?:{Redis})\r{{0,1}}\n([^\r\n]+)") with { CheckContext = IsAnswerLine },
+        Keyword($@"(?:{Redis})\r\n\$[0-9]{{1,4}}\r\n([^\r\n]+)"),
+        Keyword($@"(?:{Redis})""\r{{0,1}}\n[ ]{{0,8}}[0-9]{{1,4}}\) ""([^""\r\n][^\r\n]*)"),
+        Keyword($@"(?:{Redis})\\{{0,3}}[""'][ ]{{0,1}}[,:=]>{{0,1}}\s{{0,16}}\\{{0,3}}[""']([^""'\r\n]+)"),
+    ];
+
+    private static IEnumerable<RedactionRule> NetrcRules() =>
+    [
+        Keyword(@"\b(?:password)[ \t]{1,16}([^\s""]+)") with { CheckContext = FollowsNetrcEntry, CheckValue = (value, _) => !IsMessageWord(value) },
+        Keyword(@"\b(?:password)[ \t]{1,16}""([^""\r\n]+)") with { CheckContext = FollowsNetrcEntry },
+        // The only line that `grep password ~/.netrc` prints.
+        Keyword(@"(?:password)[ \t]{1,16}([^\s]+)") with
+        {
+            CheckContext = before => before[..^"password".Length].TrimEnd(" \t"u8) is [] or [.., (byte)'\n'],
+            CheckValue = (value, next) => next is (byte)'\n' or (byte)'\r' or 0 && !IsMessageWord(value),
+        },
+    ];
+
+    /// <summary>HOST:PORT:DATABASE:USER:PASSWORD. The anchor is the port's last character, the colon and the database's first character.</summary>
+    private static RedactionRule PgpassRule() =>
+        PatternReader.Read("pgpass", @"(?i)(?:any)[\w.-]{0,63}:[A-Za-z_*][\w.@-]{0,127}:([^\s:][^\r\n]*)") with
+        {
+            Anchors = [.. from port in "0123456789*" from name in "abcdefghijklmnopqrstuvwxyz_*" select new[] { (byte)port, (byte)':', (byte)name }],
+            CheckContext = FollowsHostAndPort,
+        };
+
+    private static RedactionRule DockerRule() =>
+        Keyword(@"(?:auth)\\{0,3}[""']{0,1}[ \t]{0,4}[:=][ \t]{0,8}\\{0,3}[""']{0,1}([A-Za-z0-9+/=]+)") with { CheckValue = IsEncodedLogin };
+
+    private static IEnumerable<RedactionRule> KeyRules() =>
+    [
+        // The first bytes of OpenSSH, SEC 1, PKCS #1 and PKCS #8 keys. Certificates and public keys begin differently.
+        Key($"(?:b3BlbnNzaC1rZXktdjE|MHcCAQEE|MHQCAQEE|MIGkAgEBBD|MIHcAgEBBE|MC4CAQAwBQYDK2V|MIGHAgEAMBMG|MIG2AgEAMBAG|MIHuAgEAMBAG){Base64Lines}"),
+        Key($"(?:MII)[A-Za-z0-9+/]{{3}}IBAAK[BC]{Base64Lines}"),
+        Key($"(?:MII)[A-Za-z0-9+/]{{3}}IBADANBgkq{Base64Lines}"),
+        new()
+        {
+            Id = BuiltInRules.PrivateKey,
+            Anchors = [.. BuiltInRules.KeyKinds.Append("PGP ").Select(kind => Encoding.ASCII.GetBytes($"-----END {kind}PRIVATE KEY"))],
+            MaskFrom = 0,
+            EndsKeyBody = true,
+        },
+    ];
+
+    private static RedactionRule Keyword(string pattern) => PatternReader.Read("keyword", pattern);
+
+    private static RedactionRule Key(string pattern) => PatternReader.Read(BuiltInRules.PrivateKey, pattern);
+
+    /// <summary>Excludes the text after the closing quote of <c>"requirepass"</c>.</summary>
+    private static bool IsQuotedValue(ReadOnlySpan<byte> value, byte next) =>
+        next is (byte)'"' or (byte)'\'' or 0 && value[0] != ' ' && value.ContainsAnyExcept(",: \\"u8);
+
+    private static bool IsAnswerLine(ReadOnlySpan<byte> before)
+    {
+        var lineStart = before.LastIndexOf((byte)'\n') + 1;
+        // In the wire protocol, lines end in CR LF and the next line is a length.
+        return !before[lineStart..].ContainsAnyExceptInRange((byte)'a', (byte)'z')
+            && before[..lineStart] is not [.., (byte)'$', _, _, (byte)'\r', (byte)'\n'];
+    }
+
+    private static bool IsMessageWord(ReadOnlySpan<byte> value)
+    {
+        var word = value.TrimEnd(".,;:!?)"u8);
+        return word.IsEmpty || word is [(byte)'='] || MessageWords.Contains(Encoding.UTF8.GetString(word));
+    }
+
+    private static bool FollowsNetrcEntry(ReadOnlySpan<byte> before)
+    {
+        var rest = before[..^"password".Length];
+        if (rest is not [.., (byte)' ' or (byte)'\t' or (byte)'\n']) return false;
+        TakeLastWord(ref rest);
+        var keyword = TakeLastWord(ref rest);
+        if (!keyword.SequenceEqual("login"u8) && !keyword.SequenceEqual("machine"u8) && !keyword.SequenceEqual("account"u8)) return false;
+        if (rest.TrimEnd(" \t"u8) is [] or [.., (byte)'\n' or (byte)'"' or (byte)'\''] || TakeLastWord(ref rest).EndsWith("default"u8)) return true;
+        var earlier = TakeLastWord(ref rest);
+        // An empty rest: the entry begins before the text that is still known.
+        return earlier.EndsWith("machine"u8) || earlier.SequenceEqual("login"u8) || (rest.IsEmpty && before.Length == RedactionStream.Context);
+    }
+
+    private static ReadOnlySpan<byte> TakeLastWord(scoped ref ReadOnlySpan<byte> text)
+    {
+        var trimmed = text.TrimEnd(" \t\r\n"u8);
+        var start = trimmed.LastIndexOfAny(Separators) + 1;
+        text = trimmed[..start];
+        return trimmed[start..];
+    }
+
+    private static bool FollowsHostAndPort(ReadOnlySpan<byte> before)
+    {
+        var (fields, database) = (before.Length - ":d".Length, before[^1]);
+        var colon = before[..fields].LastIndexOfAnyExceptInRange((byte)'0', (byte)'9');
+        if (before[fields - 1] == '*') colon = fields - 2;
+        if (colon < 1 || before[colon] != ':') return false;
+        var port = before[(colon + 1)..fields];
+        var hostStart = before[..colon].LastIndexOfAnyExcept(HostBytes) + 1;
+        var host = before[hostStart..colon];
+        if (host.IsEmpty || !IsPgpassLineStart(before[..hostStart])) return false;
+        if (port is [(byte)'*'] || port.EndsWith("5432"u8) || port is [(byte)'5' or (byte)'6', (byte)'4', (byte)'3', _]) return true;
+        // With another port, exclude IPv6 addresses and the FILE:LINE:LEVEL:LOGGER:MESSAGE lines of grep -n.
+        var isHexGroup = host.Length is 3 or 4 && !host.ContainsAnyExcept(HexBytes);
+        return port.Length is 4 or 5 && !isHexGroup && !host.EndsWith(".log"u8) && !char.IsAsciiLetterUpper((char)database);
+    }
+
+    /// <summary>A line begins here, or follows the file name or line number that grep prints.</summary>
+    private static bool IsPgpassLineStart(ReadOnlySpan<byte> before)
+    {
+        var prefix = before[(before.LastIndexOfAny(Separators) + 1)..];
+        return prefix is [] or [(byte)'+' or (byte)'#'] || prefix.IndexOf("pgpass"u8) >= 0
+            || (prefix.Length <= "999:".Length && prefix[^1] == ':' && !prefix[..^1].ContainsAnyExceptInRange((byte)'0', (byte)'9'));
+    }
+
+    /// <summary>Whether the value is USER:PASSWORD in base64.</summary>
+    private static bool IsEncodedLogin(ReadOnlySpan<byte> value, byte next)
+    {
+        Span<byte> decoded = stackalloc byte[RedactionRule.MaxCheckedValue];
+        Base64.DecodeFromUtf8(value[..(value.Length / 4 * 4)], decoded, out _, out var length);
+        var login = decoded[..length];
+        var colon = login.IndexOf((byte)':');
+        var isLogin = length > "a:b".Length && colon >= 0 && !login[..colon].ContainsAnyExceptInRange((byte)'!', (byte)'~')
+            && System.Text.Unicode.Utf8.IsValid(next == 0 ? login[..colon] : login);
+        decoded.Clear();
+        return isLogin;
+    }
+}

@@ -1,0 +1,18 @@
+namespace Cavra.Actors.Redaction.Rules;
+
+/// <summary>Tells generated values from names, which have separators.</summary>
+internal static class RandomText
+{
+    /// <summary>Whether the text has at least <paramref name="length"/> consecutive letters and digits.</summary>
+    internal static bool HasRun(ReadOnlySpan<byte> text, int length)
+    {
+        var run = 0;
+        foreach (var b in text)
+        {
+            run = char.IsAsciiLetterOrDigit((char)b) ? run + 1 : 0;
+            if (run >= length) return true;
+        }
+
+        return false;
+    }
+}

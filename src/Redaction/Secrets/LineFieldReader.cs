@@ -1,0 +1,115 @@
+using System.Buffers;
+
+namespace Cavra.Actors.Redaction.Secrets;
+
+/// <summary>
+/// Reads the fields of a YAML, INI or .env credential line by line. A full parser would copy secrets into strings, which cannot be zeroed. One line
+/// outside this subset makes the whole format unknown.
+/// </summary>
+internal sealed class LineFieldReader(CredentialFields fields)
+{
+    private const int None = int.MaxValue;
+
+    private static readonly SearchValues<byte> NameBytes =
+        SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/"u8);
+
+    /// <summary>Lines that are indented further continue the previous value.</summary>
+    private int _valueIndent = None;
+
+    /// <summary>Fields that are indented further are in a map of secrets.</summary>
+    private int _secretIndent = None;
+
+    private bool _isSecretSection;
+    private bool _isInArguments;
+    private bool _isSecretArgument;
+
+    /// <summary>Returns false if a line is not understood.</summary>
+    internal bool TryRead(ReadOnlySpan<byte> text)
+    {
+        foreach (var range in text.Split((byte)'\n'))
+        {
+            var line = text[range].TrimEnd(" \t\r"u8);
+            var content = line.TrimStart(" \t"u8);
+            if (!content.IsEmpty && !TryReadLine(content, line.Length - content.Length)) return false;
+        }
+
+        return true;
+    }
+
+    private bool TryReadLine(ReadOnlySpan<byte> line, int indent)
+    {
+        if (indent > _valueIndent || line[0] is (byte)'#' or (byte)';')
+        {
+            // A comment can hold an earlier password.
+            fields.Add(line);
+            return true;
+        }
+
+        _valueIndent = None;
+        if (line.SequenceEqual("---"u8)) return true;
+        if (line is [(byte)'[', .. var section, (byte)']'])
+        {
+            _isSecretSection = CredentialFields.ReadName(section) is not { } name || FieldNames.IsSecretGroup(name);
+            return true;
+        }
+
+        var isItem = line.StartsWith("- "u8);
+        var field = isItem ? line[1..].TrimStart((byte)' ') : line.StartsWith("export "u8) ? line["export ".Length..] : line;
+        if (isItem) indent += line.Length - field.Length;
+        if (indent <= _secretIndent) _secretIndent = None;
+        if (isItem && _isInArguments) return TryReadArgument(field, line);
+        _isInArguments = false;
+        return TryReadField(field, indent) || (isItem && TryReadValue(indent > _secretIndent ? FieldKind.Secret : FieldKind.Unknown, field, line));
+    }
+
+    private bool TryReadField(ReadOnlySpan<byte> field, int indent)
+    {
+        var nameLength = field.IndexOfAnyExcept(NameBytes);
+        if (nameLength <= 0 || CredentialFields.ReadName(field[..nameLength]) is not { } name) return false;
+        var rest = field[nameLength..].TrimStart(" \t"u8);
+        var isYaml = rest is [(byte)':'] or [(byte)':', (byte)' ' or (byte)'\t', ..];
+        // Two equals signs are the padding of base64.
+        if (!isYaml && (rest[0] != '=' || rest is [_, (byte)'='])) return false;
+        var value = rest[1..].TrimStart(" \t"u8);
+        if (isYaml && value.IsEmpty)
+        {
+            if (FieldNames.IsSecretGroup(name)) _secretIndent = Math.Min(_secretIndent, indent);
+            (_isInArguments, _isSecretArgument) = (name == "args", false);
+            return true;
+        }
+
+        var kind = _isSecretSection || indent > _secretIndent ? FieldKind.Secret : FieldNames.Classify(name);
+        if (isYaml) _valueIndent = indent;
+        // An empty variable, or a line of base64 that ends in one equals sign.
+        if (value.IsEmpty && kind == FieldKind.Unknown) fields.Add(field);
+        return (isYaml && value is [(byte)'{', (byte)'}'] or [(byte)'[', (byte)']']) || TryReadValue(kind, value, field);
+    }
+
+    /// <summary>An argument of a kubeconfig's <c>exec</c> plugin is secret if its option has a secret name.</summary>
+    private bool TryReadArgument(ReadOnlySpan<byte> argument, ReadOnlySpan<byte> line)
+    {
+        var isOption = argument.StartsWith("--"u8);
+        var equals = isOption ? argument.IndexOf((byte)'=') : -1;
+        var option = equals < 0 ? argument : argument[..equals];
+        var isSecret = isOption ? CredentialFields.ReadName(option) is not { } name || FieldNames.IsSecretGroup(name) : _isSecretArgument;
+        _isSecretArgument = isOption && equals < 0 && isSecret;
+        return (isOption && equals < 0) || TryReadValue(isSecret ? FieldKind.Secret : FieldKind.Unknown, argument[(equals + 1)..], line);
+    }
+
+    private bool TryReadValue(FieldKind kind, ReadOnlySpan<byte> value, ReadOnlySpan<byte> source)
+    {
+        if (value is [(byte)'"' or (byte)'\'', .. var quoted])
+        {
+            var end = quoted.LastIndexOf(value[0]);
+            if (end < 0) return false;
+            fields.AddField(kind, quoted[..end], source);
+            fields.Add(quoted[(end + 1)..].TrimStart((byte)' '));
+            return true;
+        }
+
+        fields.AddField(kind, value, source);
+        // Formats disagree on whether this begins a comment, so both readings are masked.
+        if (value.IndexOf(" #"u8) is var comment and > 0) fields.AddField(kind, value[..comment].TrimEnd((byte)' '), source);
+        return true;
+    }
+}

@@ -1,0 +1,56 @@
+using Cavra.Actors.Redaction.Rules;
+
+namespace Cavra.Actors.Redaction;
+
+/// <summary>
+/// The position of a literal secret in a shell command that somebody typed. Commands are stored and signed as they run, so they cannot be masked.
+/// Unlike <see cref="WrittenSecret"/>, every redaction rule applies; only what the shell context shows to be harmless is excluded.
+/// </summary>
+/// <param name="Line">From 1.</param>
+/// <param name="Column">From 1.</param>
+/// <param name="Rule">The id of the redaction rule that matched.</param>
+public sealed record TypedSecret(int Line, int Column, string Rule)
+{
+    /// <summary>Returns the first secret in a command, or null.</summary>
+    public static TypedSecret? Find(string command, RedactionRules rules)
+    {
+        var bytes = Encoding.UTF8.GetBytes(command);
+        // One character per byte, so that the offsets of the matches apply.
+        var text = Encoding.Latin1.GetString(bytes);
+        using var redactor = new Redactor(rules);
+        using var stream = redactor.Look();
+        foreach (var match in stream.FindMatches(bytes).Concat(FindPipedPasswords(text)).OrderBy(m => m.Start))
+        {
+            if (CommandContext.IsHarmless(text, match)) continue;
+            var lineStart = text.AsSpan(0, match.Start).LastIndexOf('\n') + 1;
+            var lineEnd = text.IndexOf('\n', match.Start);
+            if (WrittenSecret.IsAllowed(text, lineStart, lineEnd < 0 ? text.Length : lineEnd)) continue;
+            var column = Encoding.UTF8.GetCharCount(bytes.AsSpan(lineStart..match.Start)) + 1;
+            return new(text.AsSpan(0, lineStart).Count('\n') + 1, column, match.Rule);
+        }
+
+        return null;
+    }
+
+    /// <summary>Finds <c>echo PASSWORD | sudo -S ...</c> and similar commands. Streaming rules cannot: the password precedes the program.</summary>
+    private static IEnumerable<RuleMatch> FindPipedPasswords(string text)
+    {
+        var offset = 0;
+        var stages = text.Split('|');
+        foreach (var (stage, next) in stages.Zip(stages.Skip(1)))
+        {
+            var start = offset;
+            offset += stage.Length + 1;
+            var reader = next.Split([';', '&', '\n'], 2)[0].Split(' ', StringSplitOptions.RemoveEmptyEntries);
+            var isChpasswd = reader is ["chpasswd", ..] or ["sudo", "chpasswd", ..];
+            var readsPassword = isChpasswd || reader is ["sudo", "-S" or "-kS" or "-Sk" or "--stdin", ..] || reader.Contains("--password-stdin")
+                || (reader.Contains("passwd") && reader.Contains("--stdin"));
+            var words = stage[(stage.LastIndexOfAny([';', '&', '\n']) + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
+            if (!readsPassword || words is not ["echo" or "printf", .., var last] || stage.Contains("$(", StringComparison.Ordinal)) continue;
+            var value = (isChpasswd ? last[(last.IndexOf(':', StringComparison.Ordinal) + 1)..] : last).Trim('"', '\'');
+            if (value.Length == 0) continue;
+            var at = start + stage.LastIndexOf(value, StringComparison.Ordinal);
+            yield return new("argument", at, at + value.Length);
+        }
+    }
+}

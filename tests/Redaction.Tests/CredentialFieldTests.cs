@@ -1,0 +1,101 @@
+namespace Cavra.Actors.Redaction;
+
+/// <summary>A structured credential masks its secret fields; everything else is masked whole.</summary>
+public sealed class CredentialFieldTests
+{
+    private const string Kubeconfig = """
+        apiVersion: v1
+        kind: Config
+        preferences: {}
+        clusters:
+        - cluster:
+            server: https://k8s.internal:6443
+            insecure-skip-tls-verify: true
+          name: staging
+        contexts:
+        - context:
+            cluster: staging
+            namespace: shop
+            user: deployer
+          name: deployer@staging
+        current-context: deployer@staging
+        users:
+        - name: deployer
+          user:
+            token: "first-Secret-1"
+            exec:
+              command: kubelogin
+              args:
+              - get-token
+              - --oidc-client-secret=second-Secret-2
+              env:
+              - name: AWS_PROFILE
+                value: prod
+        """;
+
+    private const string ServiceAccount = """
+        {
+          "type": "service_account",
+          "project_id": "shop-prod",
+          "private_key_id": "first-Secret-1",
+          "private_key": "-----BEGIN PRIVATE KEY-----\nsecond-Secret-2\n-----END PRIVATE KEY-----\n",
+          "client_email": "deployer@shop-prod.iam.gserviceaccount.com",
+          "token_uri": "https://oauth2.googleapis.com/token"
+        }
+        """;
+
+    [Theory]
+    [InlineData(Kubeconfig, "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  namespace: shop\n  name: staging\n  env: prod\napiVersion: v1\n")]
+    [InlineData(ServiceAccount, "{\n  \"type\": \"service_account\",\n  shop-prod deployer@shop-prod.iam.gserviceaccount.com")]
+    [InlineData("[client]\r\nuser = deployer\r\npassword = first-Secret-1 # old\r\nother='second-Secret-2'\r\n", "[client]\nuser = deployer\n")]
+    [InlineData("export PGHOST=db.internal\nDB_PASS=first-Secret-1\nDB_URL=postgres://app:second-Secret-2@db/x", "export PGHOST=db.internal")]
+    [InlineData("region: eu-west-1\npasswords:\n  user: first-Secret-1\nkey: |\n  second-Secret-2\n", "region: eu-west-1")]
+    public void KnownFormat_MasksSecretFields_AndLeavesTheRestReadable(string credential, string ordinary)
+    {
+        using var redactor = Shown.With(credential);
+
+        redactor.Text(ordinary).ShouldBe(ordinary);
+        redactor.Text("a first-Secret-1 b second-Secret-2 c").ShouldBe("a *** b *** c");
+        redactor.Text(credential).ShouldNotContain("-Secret-");
+        var encoded = Convert.ToBase64String(Encoding.UTF8.GetBytes(credential));
+        redactor.Text(encoded).ShouldContain("***");
+    }
+
+    [Theory]
+    [InlineData("first line\nname: second-line")]
+    [InlineData("name: first-line\nhost: second-line")]
+    [InlineData("bob:first-line\npassword: second-line")]
+    [InlineData("-----BEGIN THING-----\nZmlyc3QgbGluZQ==\nkey=\n-----END THING-----")]
+    [InlineData("TOKEN=\"first-line\nname=second-line\"")]
+    [InlineData("{\"token\": \"first-line\",\n\"name\": \"second-line\"")]
+    public void UnknownFormat_MasksEveryLine(string credential)
+    {
+        using var redactor = Shown.With(credential);
+
+        foreach (var line in credential.Split('\n'))
+            redactor.Text($"< {line} >").ShouldStartWith("< ***");
+    }
+
+    [Theory]
+    [InlineData("UNHEARD_OF=Tr0ub4dor", "Tr0ub4dor")]
+    [InlineData("ALERT_URL=https://x.org/a1b2c3d4e5f6g7h8i9j0k1l2", "https://x.org/a1b2c3d4e5f6g7h8i9j0k1l2")]
+    [InlineData("ROLE_ID=3f2a-77c1", "3f2a-77c1")]
+    [InlineData("PIN=123", "PIN=123")]
+    [InlineData("# was: Tr0ub4dor", "# was: Tr0ub4dor")]
+    [InlineData("user: {word: Tr0ub4dor}", "{word: Tr0ub4dor}")]
+    public void DoubtfulField_IsMasked(string line, string printed)
+    {
+        using var redactor = Shown.With($"TOKEN=first-Secret-1\n{line}");
+
+        redactor.Text(printed).ShouldBe("***");
+    }
+
+    [Fact]
+    public void JsonOnOneLine_IsMaskedWhole_AndByField()
+    {
+        const string Credential = """{"user":"deployer","token":"first-Secret-1"}""";
+        using var redactor = Shown.With(Credential);
+
+        redactor.Text($"{Credential} first-Secret-1 deployer").ShouldBe("*** *** deployer");
+    }
+}
