@@ -19,7 +19,7 @@ internal static class AccountBody
             Owner = body.Name("owner", "The person who answers for it and cannot approve what it starts; who asks when absent", AccountRules.MaxOwner)
                 ?? by.Person,
             Team = body.Name("team", "The team to ask about it", AccountRules.MaxOwner),
-            Description = body.Text("description", "What it is for", AccountRules.MaxText),
+            Description = body.MaskedText("description", "What it is for", AccountRules.MaxText),
             Roles = Distinct(body.Names("roles", "viewer, operator or both; operator when absent", 10, AccountRules.MaxOwner))
                 ?? [Identity.Roles.Operator],
             Runbooks = Distinct(body.Names(

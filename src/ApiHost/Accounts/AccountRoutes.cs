@@ -20,7 +20,8 @@ internal sealed class AccountRoutes(
     private static readonly BodyDoc Reason = new("AccountReason", static body => ReasonIn(body));
 
     /// <summary>What serves them.</summary>
-    public static void AddServices(IServiceCollection services) => services.AddSingleton<AccountRoutes>().AddSingleton<AccountTokenRoutes>();
+    public static void AddServices(IServiceCollection services) =>
+        services.AddSingleton<AccountRoutes>().AddSingleton<AccountTokenRoutes>().AddSingleton<EnvironmentScope>();
 
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
@@ -145,5 +146,5 @@ internal sealed class AccountRoutes(
         return await body.IsGood(context) ? reason : null;
     }
 
-    private static string? ReasonIn(JsonBody body) => body.Text("reason", "Why", AccountRules.MaxText, required: true);
+    private static string? ReasonIn(JsonBody body) => body.MaskedText("reason", "Why", AccountRules.MaxText, required: true);
 }

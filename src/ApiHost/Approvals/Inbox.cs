@@ -1,4 +1,5 @@
 using Cavra.Actors.Accounts;
+using Cavra.Actors.ApiHost.Accounts;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Identity;
 using Cavra.Actors.ApiHost.OpenApi;
@@ -91,13 +92,12 @@ internal sealed class Inbox(IApprovalReader reader, ISubjectDirectory directory,
         if (reason is "forbidden" or "not_eligible" && actor.Holds(Roles.Admin) && !Eligibility.IsRequester(item, actor)
             && await grains.GetGrain<IBreakGlass>(actor.Tenant.Value).ActiveFor(item.TicketId) is not null) reason = null;
         if (reason is null && accounts.HasSeenTokenFor(actor, item.RequestedBy, item.RequestedAt)) reason = "self_approval";
-        return item with
+        return (accounts.Sees(actor, item.Environment) ? item : RestrictedViews.Of(item)) with
         {
             SecondsLeft = open && item.ExpiresAt is { } at ? Math.Max(0, (long)(at - time.GetUtcNow()).TotalSeconds) : 0,
             Eligible = reason is null,
             IneligibleReason = reason,
             RequesterProblem = open ? accounts.Problem(actor.Tenant, item.RequestedBy) : null,
-            Findings = accounts.Sees(actor, item.Environment) ? item.Findings : null,
             MayDecide = open ? Eligibility.MayDecide(item, directory.Subjects(actor.Tenant)) : [],
         };
     }

@@ -1,3 +1,4 @@
+using Cavra.Actors.ApiHost.Accounts;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Idempotency;
 using Cavra.Actors.ApiHost.Identity;
@@ -10,7 +11,8 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.ApiHost.BreakGlass;
 
 /// <summary>Break-glass: two admins open it, an auditor closes it.</summary>
-internal sealed class BreakGlassRoutes(IGrainFactory grains, IBreakGlassReader reader, IdempotentRequests requests, TimeProvider time)
+internal sealed class BreakGlassRoutes(
+    IGrainFactory grains, IBreakGlassReader reader, IdempotentRequests requests, EnvironmentScope scope, TimeProvider time)
 {
     private const int MaxReason = 2000;
     private const string Example =
@@ -79,14 +81,14 @@ internal sealed class BreakGlassRoutes(IGrainFactory grains, IBreakGlassReader r
         await Paging.Answer(context, async () =>
         {
             var page = await reader.List(Caller.Of(context).Actor.Tenant, limit, cursor, context.RequestAborted);
-            return page with { Items = [.. page.Items.Select(i => i.At(now))] };
+            return page with { Items = [.. await Task.WhenAll(page.Items.Select(i => scope.RestrictAsync(context, i.At(now))))] };
         });
     }
 
     private async Task Get(HttpContext context)
     {
         if (await reader.Find(Caller.Of(context).Actor.Tenant, Id(context), context.RequestAborted) is { } item)
-            await Answer.Json(context, StatusCodes.Status200OK, item.At(time.GetUtcNow()));
+            await Answer.Json(context, StatusCodes.Status200OK, await scope.RestrictAsync(context, item.At(time.GetUtcNow())));
         else
             await ProblemAnswer.Write(context, "not_found", "There is no such break-glass.");
     }
@@ -103,10 +105,10 @@ internal sealed class BreakGlassRoutes(IGrainFactory grains, IBreakGlassReader r
 
     private static (string Ticket, string Reason, int Hours) Asked(JsonBody body) => (
         body.Name("ticket_id", "For which ticket", 200, required: true) ?? "",
-        body.Text("reason", "Why", MaxReason, required: true) ?? "",
+        body.MaskedText("reason", "Why", MaxReason, required: true) ?? "",
         body.Integer("hours", "How long; 1 when absent", 1, 4) ?? 1);
 
-    private static string Notes(JsonBody body) => body.Text("notes", "What it was used for", MaxReason, required: true) ?? "";
+    private static string Notes(JsonBody body) => body.MaskedText("notes", "What it was used for", MaxReason, required: true) ?? "";
 
     private async Task Confirm(HttpContext context)
     {

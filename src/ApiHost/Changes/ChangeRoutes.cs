@@ -1,3 +1,4 @@
+using Cavra.Actors.ApiHost.Accounts;
 using Cavra.Actors.ApiHost.Executions.Events;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Identity;
@@ -8,7 +9,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Cavra.Actors.ApiHost.Changes;
 
 /// <summary><c>GET /api/v1/events</c>: what changed in the tenant, as server-sent events.</summary>
-internal sealed class ChangeRoutes(ChangeReaders readers, Authenticator authenticator, TimeProvider time, IHostApplicationLifetime lifetime)
+internal sealed class ChangeRoutes(
+    ChangeReaders readers, Authenticator authenticator, EnvironmentScope scope, TimeProvider time, IHostApplicationLifetime lifetime)
 {
     /// <summary>Type of the answer.</summary>
     public const string MediaType = "text/event-stream";
@@ -55,7 +57,7 @@ internal sealed class ChangeRoutes(ChangeReaders readers, Authenticator authenti
             // Read before the answer begins, so that a database that is away is a 503.
             var isWhole = since > 0 && await lease.Resume(DateTimeOffset.FromUnixTimeMilliseconds(since), end.Token);
             Begin(context);
-            await new ChangeStream(context, authenticator, time).Write(lease.Pending, caller.Expires, isReset: !isWhole, end.Token);
+            await new ChangeStream(context, authenticator, scope, time).Write(lease.Pending, caller.Expires, isReset: !isWhole, end.Token);
         }
         catch (OperationCanceledException) when (context.Response.HasStarted)
         {

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cavra.Actors.ApiHost.Accounts;
 using Cavra.Actors.ApiHost.Identity;
 using Cavra.Actors.Changes;
 
@@ -8,7 +9,7 @@ namespace Cavra.Actors.ApiHost.Changes;
 /// Writes one reader's events until its token ends. What happens while the reader is slow becomes one event. An event's id is a time: any host can go
 /// on after it.
 /// </summary>
-internal sealed class ChangeStream(HttpContext context, Authenticator authenticator, TimeProvider time)
+internal sealed class ChangeStream(HttpContext context, Authenticator authenticator, EnvironmentScope scope, TimeProvider time)
 {
     // Proxies close what is silent for a minute; roles and tokens are looked at again as often.
     private static readonly TimeSpan Beat = TimeSpan.FromSeconds(15);
@@ -59,6 +60,8 @@ internal sealed class ChangeStream(HttpContext context, Authenticator authentica
 
     private Task Send(ImmutableArray<Change> changes, bool isReset, CancellationToken cancellationToken)
     {
+        // A change has no environment, so a limited account gets only the ids that its lists show too.
+        var isLimited = scope.IsLimited(Caller.Of(context).Actor);
         _buffer.ResetWrittenCount();
         _buffer.Write(Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"id: {time.GetUtcNow().ToUnixTimeMilliseconds()}\ndata: ")));
         using (var json = new Utf8JsonWriter(_buffer))
@@ -70,7 +73,7 @@ internal sealed class ChangeStream(HttpContext context, Authenticator authentica
             {
                 json.WriteStartObject();
                 json.WriteString("type", change.Type);
-                if (change.Id is { } id) json.WriteString("id", id);
+                if (change.Id is { } id && (!isLimited || change.Type is ChangeTypes.Run or "approval" or "runbook")) json.WriteString("id", id);
                 json.WriteEndObject();
             }
 

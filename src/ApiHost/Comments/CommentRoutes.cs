@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using Cavra.Actors.Accounts;
 using Cavra.Actors.ApiHost.Executions;
-using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Idempotency;
 using Cavra.Actors.ApiHost.Identity;
@@ -10,7 +9,6 @@ using Cavra.Actors.ApiHost.OpenApi;
 using Cavra.Actors.Comments;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
-using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.ApiHost.Comments;
@@ -24,13 +22,9 @@ internal sealed class CommentRoutes(
     OwnInvestigation investigations,
     IdempotentRequests requests,
     AccountLimits accounts,
-    ApiSettings settings,
     TimeProvider time
-) : IDisposable
+)
 {
-    // Without registered values: this host knows no credential of a run. What the rules know is masked.
-    private readonly Redactor _redactor = new(settings.Redaction);
-
     /// <summary>What is written about.</summary>
     /// <param name="Path">Its address.</param>
     /// <param name="Word">What it is called.</param>
@@ -73,9 +67,6 @@ internal sealed class CommentRoutes(
             .WithMetadata(Access.Comment);
     }
 
-    /// <inheritdoc/>
-    public void Dispose() => _redactor.Dispose();
-
     private async Task List(HttpContext context, Kind kind)
     {
         var query = new Query(context);
@@ -101,7 +92,7 @@ internal sealed class CommentRoutes(
                 SessionId = session,
                 Author = actor.Subject,
                 CreatedAt = time.GetUtcNow(),
-                Text = _redactor.Text(text),
+                Text = text,
             };
             if (await comments.Add(comment, Entry(context, actor, kind, "run.comment", comment)))
                 await requests.Answer(context, actor.Tenant, mark, StatusCodes.Status201Created, Answer.ToBytes(comment));
@@ -112,7 +103,7 @@ internal sealed class CommentRoutes(
     }
 
     private static string Said(JsonBody body) =>
-        body.Text("text", "Secrets that the redaction rules know are masked", RunComment.MaxText, required: true) ?? "";
+        body.MaskedText("text", "Secrets that the redaction rules know are masked", RunComment.MaxText, required: true) ?? "";
 
     private async Task Withdraw(HttpContext context, Kind kind)
     {

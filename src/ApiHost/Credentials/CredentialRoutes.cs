@@ -1,4 +1,5 @@
 using System.Net;
+using Cavra.Actors.ApiHost.Accounts;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Identity;
 using Cavra.Actors.ApiHost.OpenApi;
@@ -17,6 +18,7 @@ internal sealed class CredentialRoutes(
     IRegistryDirectory<ImmutableArray<Credential>> directory,
     ICredentialLedger ledger,
     SealedValues values,
+    EnvironmentScope environments,
     TimeProvider time
 ) : IDisposable
 {
@@ -81,8 +83,12 @@ internal sealed class CredentialRoutes(
     /// <inheritdoc/>
     public void Dispose() => _writing.Dispose();
 
-    private Task List(HttpContext context) =>
-        Paging.Answer(context, directory.Of(Caller.Of(context).Actor.Tenant).Values.SelectMany(c => c), c => $"{c.CredentialId} {(int)c.Scope}");
+    private Task List(HttpContext context)
+    {
+        var actor = Caller.Of(context).Actor;
+        var credentials = directory.Of(actor.Tenant).Values.SelectMany(c => c).Where(c => environments.CanRead(actor, c.Scope));
+        return Paging.Answer(context, credentials, c => $"{c.CredentialId} {(int)c.Scope}");
+    }
 
     private async Task Leases(HttpContext context)
     {
@@ -92,7 +98,11 @@ internal sealed class CredentialRoutes(
         var (limit, cursor) = (query.Limit, query.Cursor);
         if (!await query.IsGood()) return;
         var filter = new LeaseFilter(session is { } number ? new SessionId(number) : null, gaps);
-        await Paging.Answer(context, () => ledger.List(Caller.Of(context).Actor.Tenant, filter, limit, cursor, context.RequestAborted));
+        await Paging.Answer(context, async () =>
+        {
+            var page = await ledger.List(Caller.Of(context).Actor.Tenant, filter, limit, cursor, context.RequestAborted);
+            return page with { Items = await environments.FilterByRunAsync(context, page.Items, lease => lease.SessionId) };
+        });
     }
 
     private async Task Put(HttpContext context)

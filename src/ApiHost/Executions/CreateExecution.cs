@@ -91,7 +91,7 @@ internal sealed class CreateExecution(
             request.Actor, Words("reason", "Why it is started") ?? request.Emergency, Words("expected_outcome", "What it is expected to bring"),
             Words("security_effect", "What it means for security"));
 
-        string? Words(string name, string about) => body.Text(name, about + "; approvers see it", SessionOrigin.MaxReason);
+        string? Words(string name, string about) => body.MaskedText(name, about + "; approvers see it", SessionOrigin.MaxReason);
     }
 
     private async Task<SessionView> End(SessionView view, TimeSpan wait)

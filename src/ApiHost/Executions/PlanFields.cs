@@ -31,7 +31,8 @@ internal static class PlanFields
             DerivesProfile = profile is null,
             ValidationMode = Validation(body),
             ApproveOnce = body.Flag("approve_once", "One decision covers every step whose command is known before the start") ?? false,
-            Emergency = body.Text("emergency", "Why whoever is on call makes this change alone; it is reviewed afterwards", SessionOrigin.MaxReason),
+            Emergency = body.MaskedText(
+                "emergency", "Why whoever is on call makes this change alone; it is reviewed afterwards", SessionOrigin.MaxReason),
             InputsJson = Inputs(body),
         };
     }

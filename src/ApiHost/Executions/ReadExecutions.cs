@@ -1,4 +1,5 @@
 using Cavra.Actors.Accounts;
+using Cavra.Actors.ApiHost.Accounts;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Identity;
 using Cavra.Actors.ApiHost.Retention;
@@ -34,12 +35,9 @@ internal sealed class ReadExecutions(
         await Paging.Answer(context, async () =>
         {
             var page = await reader.List(actor.Tenant, filter, context.RequestAborted);
-            return page with { Items = [.. page.Items.Select(s => accounts.Sees(actor, s.Environment) ? s : Unseen(s))] };
+            return page with { Items = [.. page.Items.Select(s => accounts.Sees(actor, s.Environment) ? s : RestrictedViews.Of(s))] };
         });
     }
-
-    /// <summary>Without commands, and without the last words of a failure, which may be output.</summary>
-    private static SessionView Unseen(SessionView session) => session with { Steps = [], Detail = null, Failure = null };
 
     /// <summary><c>GET /api/v1/executions/counts</c>.</summary>
     public async Task Counts(HttpContext context)

@@ -1,3 +1,4 @@
+using Cavra.Actors.ApiHost.Accounts;
 using Cavra.Actors.ApiHost.Credentials;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Identity;
@@ -18,6 +19,7 @@ internal sealed class HookRoutes(
     HookEditor editor,
     ReceiveDelivery receive,
     TryDelivery trial,
+    EnvironmentScope scope,
     IGrainFactory grains
 )
 {
@@ -93,7 +95,13 @@ internal sealed class HookRoutes(
     {
         var tenant = Caller.Of(context).Actor.Tenant;
         var waiting = await store.Waiting(tenant, context.RequestAborted);
-        await Paging.Answer(context, hooks.Of(tenant).Values.Select(h => With(h.Hook, waiting)), h => h.Name);
+        var readable = new List<Hook>();
+        foreach (var stored in hooks.Of(tenant).Values)
+        {
+            if (await scope.CanReadAsync(Caller.Of(context).Actor, stored.Hook)) readable.Add(With(stored.Hook, waiting));
+        }
+
+        await Paging.Answer(context, readable, h => h.Name);
     }
 
     private async Task Show(HttpContext context)
@@ -161,8 +169,10 @@ internal sealed class HookRoutes(
 
     private async Task<Hook?> Find(HttpContext context)
     {
-        if (hooks.Of(Caller.Of(context).Actor.Tenant).TryGetValue(Named.NameOf(context), out var hook)) return hook.Hook;
-        await Named.Missing(context, "hook");
+        var actor = Caller.Of(context).Actor;
+        if (!hooks.Of(actor.Tenant).TryGetValue(Named.NameOf(context), out var hook)) await Named.Missing(context, "hook");
+        else if (await scope.CanReadAsync(actor, hook.Hook)) return hook.Hook;
+        else await scope.WriteRefusalAsync(context, $"Hook {hook.Name}");
         return null;
     }
 

@@ -1,4 +1,4 @@
-using Cavra.Actors.Accounts;
+using Cavra.Actors.ApiHost.Accounts;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Identity;
 using Cavra.Actors.ApiHost.OpenApi;
@@ -12,7 +12,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Hosts;
 
 /// <summary>The host inventory (docs/guides/hosts.md): who may read runs may read it, and admins change it.</summary>
-internal sealed class HostRoutes(IRegistryDirectory<InventoryHost> directory, HostEditor editor, IHostHistory history, AccountLimits accounts)
+internal sealed class HostRoutes(IRegistryDirectory<InventoryHost> directory, HostEditor editor, IHostHistory history, EnvironmentScope scope)
 {
     private static readonly Field Environment = new("environment", "Of one environment", Schema: Field.OneOf(WireNames<TargetEnvironment>.All));
 
@@ -66,7 +66,9 @@ internal sealed class HostRoutes(IRegistryDirectory<InventoryHost> directory, Ho
         var filter = HostFilter.Read(query);
         var (limit, cursor) = (query.Limit, query.Cursor);
         if (!await query.IsGood()) return;
-        var hosts = directory.Of(Caller.Of(context).Actor.Tenant).Values.Where(filter.Fits);
+        var actor = Caller.Of(context).Actor;
+        var environments = scope.GetEnvironments(actor);
+        var hosts = directory.Of(actor.Tenant).Values.Where(h => environments.Contains(h.Environment) && filter.Fits(h));
         await Paging.Answer(context, () => Task.FromResult(HostPage.Cut(hosts, limit, cursor)));
     }
 
@@ -76,12 +78,16 @@ internal sealed class HostRoutes(IRegistryDirectory<InventoryHost> directory, Ho
         var (selector, environment) = (query.Text("selector"), query.OneOf<TargetEnvironment>("environment"));
         if (selector is null) query.Fail<string>("selector", "is required");
         if (environment is null) query.Fail<string>("environment", "is required: " + WireNames<TargetEnvironment>.All);
-        if (!await query.IsGood()) return;
-        var selection = HostSelector.Select(selector!, directory.Of(Caller.Of(context).Actor.Tenant), environment!.Value);
+        if (!await query.IsGood() || await scope.RefuseAsync(context, environment!.Value)) return;
+        var selection = HostSelector.Select(selector!, directory.Of(Caller.Of(context).Actor.Tenant), environment.Value);
         await Answer.Json(context, StatusCodes.Status200OK, new HostSelectionAnswer([.. selection.Hosts.Select(h => h.Name)], selection.Problem));
     }
 
-    private Task Show(HttpContext context) => Named.Show(context, Find(context), "host");
+    private async Task Show(HttpContext context)
+    {
+        var host = Find(context);
+        if (host is null || !await scope.RefuseAsync(context, host.Environment)) await Named.Show(context, host, "host");
+    }
 
     private async Task History(HttpContext context)
     {
@@ -98,7 +104,7 @@ internal sealed class HostRoutes(IRegistryDirectory<InventoryHost> directory, Ho
         await Paging.Answer(context, async () =>
         {
             var page = await history.Read(actor.Tenant, Named.NameOf(context), onlyFailed, limit, cursor, context.RequestAborted);
-            return page with { Items = [.. page.Items.Select(s => accounts.Sees(actor, s.Environment) ? s : s with { Detail = null })] };
+            return page with { Items = [.. page.Items.Select(s => scope.CanRead(actor, s.Environment) ? s : RestrictedViews.Of(s))] };
         });
     }
 

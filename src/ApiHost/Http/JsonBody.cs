@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Wire;
 
@@ -14,6 +15,7 @@ internal sealed class JsonBody : IDisposable
     public static JsonBody Empty => new(JsonDocument.Parse("{}"));
 
     private readonly JsonDocument _document;
+    private readonly HttpContext? _context;
     private readonly List<string> _known = [];
     private Dictionary<string, List<string>>? _errors;
 
@@ -21,7 +23,8 @@ internal sealed class JsonBody : IDisposable
     private List<FieldShape>? _fields;
 
     /// <summary>Takes over a document whose root is an object.</summary>
-    public JsonBody(JsonDocument document) => _document = document;
+    /// <param name="context">The request, whose installation has the redaction rules.</param>
+    public JsonBody(JsonDocument document, HttpContext? context = null) => (_document, _context) = (document, context);
 
     /// <summary>The whole object.</summary>
     public JsonElement Root => _document.RootElement;
@@ -43,6 +46,19 @@ internal sealed class JsonBody : IDisposable
     {
         _fields?.Add(new(name, new TextShape(meaning, max, AllowEmpty: !required), required));
         return Text(name, max, required);
+    }
+
+    /// <summary>Text that people write for each other, such as a reason, with its secrets masked; null when absent or null.</summary>
+    public string? MaskedText(string name, string meaning, int max, bool required = false) => Mask(Text(name, meaning, max, required), max);
+
+    /// <summary>Masks the secrets in a text of at most <paramref name="max"/> characters.</summary>
+    public string? Mask(string? text, int max)
+    {
+        if (string.IsNullOrEmpty(text)) return text;
+        using var redactor = new Redactor(_context?.RequestServices.GetRequiredService<RedactionRules>() ?? RedactionRules.BuiltIn);
+        var masked = redactor.Text(text);
+        // A mask can be longer than the value that it replaces.
+        return masked.Length <= max ? masked : masked[..(char.IsHighSurrogate(masked[max - 1]) ? max - 1 : max)];
     }
 
     /// <summary>Text that names something: no control characters, no blanks around it.</summary>
@@ -267,7 +283,7 @@ internal sealed class JsonBody : IDisposable
         where T : class
     {
         if (value.ValueKind != JsonValueKind.Object) return Wrong<T>(place, "must be an object");
-        using var inner = new JsonBody(JsonDocument.Parse(value.GetRawText()));
+        using var inner = new JsonBody(JsonDocument.Parse(value.GetRawText()), _context);
         var made = read(inner);
         inner.NoteUnknown();
         foreach (var (field, message) in inner._errors?.SelectMany(e => e.Value.Select(m => (e.Key, m))) ?? []) Fail($"{place}.{field}", message);

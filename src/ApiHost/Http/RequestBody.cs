@@ -29,7 +29,7 @@ internal static class RequestBody
         if (bytes is null) return null;
         if (optional && bytes.Value.Length == 0) return JsonBody.Empty;
         var document = Parse(bytes.Value, out var problem);
-        if (document?.RootElement.ValueKind == JsonValueKind.Object) return new JsonBody(document);
+        if (document?.RootElement.ValueKind == JsonValueKind.Object) return new JsonBody(document, context);
         document?.Dispose();
         await refuse(context, "malformed_body", problem ?? "The body must be a JSON object.");
         return null;

@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Idempotency;
 using Cavra.Actors.ApiHost.Identity;
 using Cavra.Actors.ApiHost.OpenApi;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Sessions.Starting;
@@ -14,7 +15,8 @@ namespace Cavra.Actors.ApiHost.Investigations;
 /// Commands that people give by hand, each a run of its own: below an investigation, or below a paused run, to see how it stands there before
 /// somebody says how it goes on.
 /// </summary>
-internal sealed class CommandRoutes(CreateExecution create, PreviewExecution preview, OwnInvestigation investigations, OwnSession sessions)
+internal sealed class CommandRoutes(
+    CreateExecution create, PreviewExecution preview, OwnInvestigation investigations, OwnSession sessions, RedactionRules redaction)
 {
     private const string Example = """{"command":"df -h /data","hosts":["role=web"]}""";
     private const int MaxHosts = 100;
@@ -23,7 +25,7 @@ internal sealed class CommandRoutes(CreateExecution create, PreviewExecution pre
     private static readonly string[] Codes =
     [
         "investigation_closed", "not_paused", "changes_held_targets", "runbook_not_found", "inputs_invalid", "quorum_unsatisfiable", "policy_denied",
-        "rollback_required", "hosts_invalid", "idempotency_key_reused", "idempotency_in_progress",
+        "rollback_required", "hosts_invalid", "idempotency_key_reused", "idempotency_in_progress", CommandSecrets.Code,
     ];
 
     /// <summary>What a command belongs to.</summary>
@@ -59,7 +61,7 @@ internal sealed class CommandRoutes(CreateExecution create, PreviewExecution pre
             Answer = typeof(PreviewSheet),
             Body = new("CommandOfHandPreview", static body => Read(body)),
             BodyExample = Example,
-            Codes = ["investigation_closed", "not_paused", "runbook_not_found", "inputs_invalid"],
+            Codes = ["investigation_closed", "not_paused", "runbook_not_found", "inputs_invalid", CommandSecrets.Code],
         }).WithMetadata(Access.Operator);
     }
 
@@ -72,7 +74,7 @@ internal sealed class CommandRoutes(CreateExecution create, PreviewExecution pre
         if (string.IsNullOrWhiteSpace(command.Text) == runbook is null) body.Fail("command", "is required, or else runbook_id, and not both");
         return new(
             runbook is null ? command : null, runbook, PlanFields.Inputs(body),
-            body.Text("reason", "Why; approvers see it", SessionOrigin.MaxReason), IdempotencyKey.In(body));
+            body.MaskedText("reason", "Why; approvers see it", SessionOrigin.MaxReason), IdempotencyKey.In(body));
     }
 
     private static AdHocCommand Following(JsonBody body)
@@ -90,7 +92,7 @@ internal sealed class CommandRoutes(CreateExecution create, PreviewExecution pre
             Become = body.Name("become", "The account that it becomes there", MaxName),
             Timeout = body.Name("timeout", "Its time limit; 5m when absent", MaxName),
             Rollback = body.Text("rollback", "What undoes it, as it is typed in a shell", AdHocCommand.MaxText),
-            NoRollback = body.Text("no_rollback", "Why nothing undoes it", SessionOrigin.MaxReason),
+            NoRollback = body.MaskedText("no_rollback", "Why nothing undoes it", SessionOrigin.MaxReason),
         };
         if (command is { Rollback: not null, NoRollback: not null }) body.Fail("no_rollback", "cannot be given with a rollback");
         return command;
@@ -103,7 +105,7 @@ internal sealed class CommandRoutes(CreateExecution create, PreviewExecution pre
         if (body is null) return;
         var request = Read(body);
         var key = IdempotencyKey.Read(context, body, request.Key);
-        if (!await body.IsGood(context) || await find(context, true) is not { } parent) return;
+        if (!await body.IsGood(context) || await RefuseSecretAsync(context, request) || await find(context, true) is not { } parent) return;
         if (await Plan(context, actor, parent, request) is not { } plan) return;
         var ask = new SessionAsk(plan)
         {
@@ -120,8 +122,16 @@ internal sealed class CommandRoutes(CreateExecution create, PreviewExecution pre
         using var body = await RequestBody.Object(context);
         if (body is null) return;
         var request = Read(body);
-        if (await body.IsGood(context) && await find(context, false) is { } parent && await Plan(context, actor, parent, request) is { } plan)
+        if (!await body.IsGood(context) || await RefuseSecretAsync(context, request)) return;
+        if (await find(context, false) is { } parent && await Plan(context, actor, parent, request) is { } plan)
             await preview.Show(context, plan, parent.IsRun);
+    }
+
+    private async ValueTask<bool> RefuseSecretAsync(HttpContext context, Request request)
+    {
+        if (request.Command is null || CommandSecrets.Check(request.Command, redaction) is not { } refusal) return false;
+        await ProblemAnswer.Write(context, refusal);
+        return true;
     }
 
     private static async ValueTask<PlanRequest?> Plan(HttpContext context, Actor actor, Parent parent, Request request)

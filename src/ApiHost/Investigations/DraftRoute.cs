@@ -1,3 +1,4 @@
+using Cavra.Actors.Accounts;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Identity;
 using Cavra.Actors.ApiHost.OpenApi;
@@ -12,7 +13,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Investigations;
 
 /// <summary><c>GET /api/v1/investigations/{id}/draft</c>: the page that the night's work makes, for a person to complete.</summary>
-internal sealed class DraftRoute(OwnInvestigation own, ISessionReader sessions, IRunComments comments)
+internal sealed class DraftRoute(OwnInvestigation own, ISessionReader sessions, IRunComments comments, AccountLimits accounts)
 {
     // Each is read whole. A night of more is no runbook.
     private const int MostCommands = 200;
@@ -45,17 +46,18 @@ internal sealed class DraftRoute(OwnInvestigation own, ISessionReader sessions, 
             OwnInvestigation.EnvironmentOf(investigation).WireName(), [.. done.OrderBy(d => d.At).Select(d => d.What)])
         {
             Page = investigation.Page,
-            Alert = await Alert(tenant, investigation.TicketId, stop),
+            Alert = await Alert(Caller.Of(context).Actor, investigation.TicketId, stop),
         });
         await Answer.Bytes(context, StatusCodes.Status200OK, "text/markdown; charset=utf-8", Encoding.UTF8.GetBytes(page));
     }
 
     /// <summary>What the alert of the ticket brought to the run that it started.</summary>
-    private async Task<IReadOnlyDictionary<string, string>> Alert(TenantId tenant, string ticket, CancellationToken stop)
+    private async Task<IReadOnlyDictionary<string, string>> Alert(Actor actor, string ticket, CancellationToken stop)
     {
+        var tenant = actor.Tenant;
         var filter = new SessionFilter { TicketId = ticket, Source = SessionSource.Hook, Limit = 1, WithSteps = false };
         var none = ImmutableDictionary<string, string>.Empty;
-        if ((await sessions.List(tenant, filter, stop)).Items is not [var run]) return none;
+        if ((await sessions.List(tenant, filter, stop)).Items is not [var run] || !accounts.Sees(actor, run.Environment)) return none;
         if (await sessions.ViewAt(tenant, run.SessionId, 1, stop) is not { Inputs: { } inputs }) return none;
         return inputs.Json.Select(i => (i.Key, Value: Text(i.Value))).Where(i => i.Value is not null)
             .ToDictionary(i => i.Key, i => i.Value!, StringComparer.Ordinal);

@@ -1,6 +1,5 @@
 using Cavra.Actors.Accounts;
 using Cavra.Actors.ApiHost.Evidence;
-using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Identity;
 using Cavra.Actors.ApiHost.OpenApi;
@@ -10,7 +9,6 @@ using Cavra.Actors.Investigations;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Queries;
-using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Sessions;
@@ -27,12 +25,10 @@ internal sealed class InvestigationRoutes(
     EvidenceReport evidence,
     IClusterFormat format,
     AccountLimits accounts,
-    ApiSettings settings,
     TimeProvider time
-) : IDisposable
+)
 {
     private const int MaxTicket = 200;
-    private readonly Redactor _redactor = new(settings.Redaction);
 
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
@@ -47,7 +43,7 @@ internal sealed class InvestigationRoutes(
         {
             Status = 201,
             Answer = typeof(Investigation),
-            Body = new("InvestigationRequest", body => Read(body)),
+            Body = new("InvestigationRequest", static body => Read(body)),
             BodyExample = """{"ticket_id":"INC-204","environment_profile":"prod-standard","reason":"checkout is slow"}""",
             Codes = ["cluster_upgrading"],
         }).WithMetadata(Access.Operator);
@@ -69,22 +65,17 @@ internal sealed class InvestigationRoutes(
         }).WithMetadata(Access.Evidence);
     }
 
-    /// <inheritdoc/>
-    public void Dispose() => _redactor.Dispose();
-
     private sealed record Request(string Ticket, EnvironmentProfile? Profile, string? Reason, string? PageName, string? Page);
 
-    private Request Read(JsonBody body) => new(
+    private static Request Read(JsonBody body) => new(
         body.Name("ticket_id", "The ticket", MaxTicket, required: true) ?? "",
         body.OneOf<EnvironmentProfile>("environment_profile", "Where and how strictly commands run; needed to open one"),
-        Masked(body.Text("reason", "What is wrong", Investigation.MaxReason)),
-        body.Name("page_name", "The name of the page", Investigation.MaxPageName),
-        Masked(body.Text("page", "A page of Markdown to work with. Nothing of it runs by itself; secrets that the redaction rules know are masked",
-            Investigation.MaxPage)));
+        body.MaskedText("reason", "What is wrong", Investigation.MaxReason),
+        body.Mask(body.Name("page_name", "The name of the page", Investigation.MaxPageName), Investigation.MaxPageName),
+        body.MaskedText("page", "A page of Markdown to work with. Nothing of it runs by itself; secrets that the redaction rules know are masked",
+            Investigation.MaxPage));
 
-    private static string Outcome(JsonBody body) => body.Text("outcome", "What came of it", Investigation.MaxReason, required: true) ?? "";
-
-    private string? Masked(string? text) => text is null ? null : _redactor.Text(text);
+    private static string Outcome(JsonBody body) => body.MaskedText("outcome", "What came of it", Investigation.MaxReason, required: true) ?? "";
 
     private async Task List(HttpContext context)
     {
@@ -193,7 +184,7 @@ internal sealed class InvestigationRoutes(
         var actor = Caller.ActorOf(context);
         using var body = await RequestBody.Object(context);
         if (body is null) return;
-        var outcome = Masked(Outcome(body));
+        var outcome = Outcome(body);
         if (!await body.IsGood(context) || await own.FindOpen(context) is not { } found) return;
         var runs = await sessions.Counts(actor.Tenant, new() { ParentId = found.Investigation.InvestigationId }, context.RequestAborted);
         var live = runs.Items.Where(s => s.State is not (SessionState.Completed or SessionState.Failed or SessionState.Cancelled)).Sum(s => s.Count);

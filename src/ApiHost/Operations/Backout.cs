@@ -73,7 +73,7 @@ internal sealed class Backout(IGrainFactory grains, ISessionReader sessions, Ide
     }
 
     private static (string Reason, string Mode) Asked(JsonBody body) => (
-        body.Text("reason", "Why", 2000, required: true) ?? "",
+        body.MaskedText("reason", "Why", 2000, required: true) ?? "",
         body.Word("mode", "cancel ends live sessions, drain lets them finish; cancel when absent", "cancel", "drain") ?? "cancel");
 
     private async Task<int> DrainWorkers(Actor actor, string reason)

@@ -50,5 +50,5 @@ internal sealed class FlagRoutes(IGrainFactory grains)
     private static (bool? Enabled, string? Scope, string Reason) Change(JsonBody body) => (
         body.Flag("enabled", "On or off", required: true),
         body.Word("scope", "For whom; tenant when absent", "global", "tenant"),
-        body.Text("reason", "Why", 2000) ?? "");
+        body.MaskedText("reason", "Why", 2000) ?? "");
 }

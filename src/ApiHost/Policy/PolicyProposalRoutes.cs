@@ -67,9 +67,9 @@ internal sealed class PolicyProposalRoutes(
 
     private static (string Data, string Reason) Proposed(JsonBody body) => (
         body.Text("data", "The policy's text", PolicyData.MaxBytes, required: true) ?? "",
-        body.Text("reason", "Why it is needed", MaxReason, required: true) ?? "");
+        body.MaskedText("reason", "Why it is needed", MaxReason, required: true) ?? "");
 
-    private static string? Notes(JsonBody body) => body.Text("notes", "What the proposer should know", MaxReason);
+    private static string? Notes(JsonBody body) => body.MaskedText("notes", "What the proposer should know", MaxReason);
 
     private async Task List(HttpContext context)
     {

@@ -108,7 +108,7 @@ internal sealed class RetentionRoutes(IRetentionStore store, IEvidenceReader evi
     private static (int? Run, string? Ticket, string Reason) Held(JsonBody body)
     {
         var (run, ticket) = (body.Integer("run", "The run", 1, int.MaxValue), body.Name("ticket", "The ticket; one of the two", 200));
-        var reason = body.Text("reason", "Why", 2000, required: true) ?? "";
+        var reason = body.MaskedText("reason", "Why", 2000, required: true) ?? "";
         if (run is null == ticket is null) body.Fail("run", "give either run or ticket");
         return (run, ticket, reason);
     }

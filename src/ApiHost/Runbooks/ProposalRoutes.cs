@@ -4,7 +4,9 @@ using Cavra.Actors.ApiHost.Identity;
 using Cavra.Actors.ApiHost.OpenApi;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sources;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Runbooks;
@@ -90,15 +92,17 @@ internal sealed class ProposalRoutes(IGrainFactory grains, IRunbookProposals pro
         ProposalId = "prop-" + RandomNumberGenerator.GetHexString(12, lowercase: true),
         RunbookId = body.Name("runbook_id", "Its id", 200, required: true) ?? "",
         Source = body.Text("source", "Its text, in YAML", RunbookProposal.MaxSource, required: true) ?? "",
-        Reason = body.Text("reason", "Why it is needed", MaxReason, required: true) ?? "",
+        Reason = body.MaskedText("reason", "Why it is needed", MaxReason, required: true) ?? "",
         ProposedBy = "",
         ProposedAt = default,
     };
 
-    private static string? Notes(JsonBody body) => body.Text("notes", "What the proposer should know", MaxReason);
+    private static string? Notes(JsonBody body) => body.MaskedText("notes", "What the proposer should know", MaxReason);
 
     private async Task Check(JsonBody body, TenantId tenant, RunbookProposal proposal)
     {
+        foreach (var secret in WrittenSecret.Find(proposal.Source).Take(FileProblem.Most)) body.Fail("source", secret.ToString());
+        if (body.HasErrors) return;
         foreach (var problem in await grains.GetGrain<IRunbookCatalog>(tenant.Value).Validate(proposal.Source, "application/yaml"))
             body.Fail(
                 "source",

@@ -41,7 +41,7 @@ internal sealed class RunbookLifeRoutes(IGrainFactory grains)
         if (await body.IsGood(context)) await Change(context, to, reason);
     }
 
-    private static string? ReasonIn(JsonBody body) => body.Text("reason", "Why", MaxReason);
+    private static string? ReasonIn(JsonBody body) => body.MaskedText("reason", "Why", MaxReason);
 
     private async Task Change(HttpContext context, RunbookLife to, string? reason)
     {

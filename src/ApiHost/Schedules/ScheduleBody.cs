@@ -30,7 +30,7 @@ internal static class ScheduleBody
             ValidationMode = PlanFields.Validation(body),
             Inputs = Inputs(body),
             OnlyReads = body.Flag("only_reads", "Only the steps run that are proven to read: a check that the runbook still fits") ?? false,
-            Reason = body.Text("reason", "Why it runs; approvers see it", SessionOrigin.MaxReason),
+            Reason = body.MaskedText("reason", "Why it runs; approvers see it", SessionOrigin.MaxReason),
             Cron = body.Text(
                 "cron", "The dates: minute, hour, day of month, month, day of week; with six fields the second first", MaxText),
             CronDays = body.OneOf<CronDays>(

@@ -1,3 +1,4 @@
+using Cavra.Actors.ApiHost.Accounts;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Idempotency;
 using Cavra.Actors.ApiHost.Identity;
@@ -16,7 +17,7 @@ namespace Cavra.Actors.ApiHost.Schedules;
 /// schedule would start what the account may not.
 /// </summary>
 internal sealed class ScheduleRoutes(
-    IGrainFactory grains, IScheduleReader reader, IdempotentRequests requests, IClusterFormat format, WallClock clock)
+    IGrainFactory grains, IScheduleReader reader, IdempotentRequests requests, IClusterFormat format, EnvironmentScope scope, WallClock clock)
 {
     private const int ShownDates = 10;
     private const int MaxReason = 1000;
@@ -88,7 +89,12 @@ internal sealed class ScheduleRoutes(
         var (limit, cursor) = (query.Limit, query.Cursor);
         if (!await query.IsGood()) return;
         var tenant = Caller.Of(context).Actor.Tenant;
-        var all = await reader.List(tenant, context.RequestAborted);
+        var all = new List<Schedule>();
+        foreach (var schedule in await reader.List(tenant, context.RequestAborted))
+        {
+            if (await scope.CanReadAsync(Caller.Of(context).Actor, schedule.EnvironmentProfile, schedule.RunbookId)) all.Add(schedule);
+        }
+
         await Paging.Answer(context, () =>
         {
             var page = Paging.Cut(all, s => s.Name, limit, cursor);
@@ -99,14 +105,17 @@ internal sealed class ScheduleRoutes(
     private async Task Show(HttpContext context)
     {
         var tenant = Caller.Of(context).Actor.Tenant;
-        if (await reader.Find(tenant, NameOf(context), context.RequestAborted) is { } schedule)
+        if (await reader.Find(tenant, NameOf(context), context.RequestAborted) is not { } schedule) await Named.Missing(context, "schedule");
+        else if (!await RefuseOutOfScopeAsync(context, schedule))
             await Answer.Json(context, StatusCodes.Status200OK, WithDates(tenant, schedule, ShownDates));
-        else await Named.Missing(context, "schedule");
     }
 
     private async Task Runs(HttpContext context)
     {
-        if (await reader.Runs(Caller.Of(context).Actor.Tenant, NameOf(context), context.RequestAborted) is { } runs)
+        var tenant = Caller.Of(context).Actor.Tenant;
+        if (await reader.Find(tenant, NameOf(context), context.RequestAborted) is { } schedule && await RefuseOutOfScopeAsync(context, schedule))
+            return;
+        if (await reader.Runs(tenant, NameOf(context), context.RequestAborted) is { } runs)
             await Answer.Json(context, StatusCodes.Status200OK, new ScheduleHistory(runs));
         else await Named.Missing(context, "schedule");
     }
@@ -118,6 +127,7 @@ internal sealed class ScheduleRoutes(
         if (body is null) return;
         var now = clock.Time.GetUtcNow();
         var schedule = Previewed(body);
+        if (schedule.RunbookId.Length > 0 && await RefuseOutOfScopeAsync(context, schedule)) return;
         // A rule that stays as it is keeps its dates.
         var stored = await reader.Find(actor.Tenant, schedule.Name, context.RequestAborted);
         schedule = ScheduleRules.WithCronDays(schedule, stored) with { Anchor = stored?.Every == schedule.Every ? stored?.Anchor ?? now : now };
@@ -129,12 +139,19 @@ internal sealed class ScheduleRoutes(
         await Answer.Json(context, StatusCodes.Status200OK, preview);
     }
 
+    private async Task<bool> RefuseOutOfScopeAsync(HttpContext context, Schedule schedule)
+    {
+        if (await scope.CanReadAsync(Caller.Of(context).Actor, schedule.EnvironmentProfile, schedule.RunbookId)) return false;
+        await scope.WriteRefusalAsync(context, $"Schedule {schedule.Name}");
+        return true;
+    }
+
     private static Schedule Previewed(JsonBody body) =>
         ScheduleBody.Read(body.Name("name", "Its name: jitter comes from it", Schedule.MaxName) ?? "preview", body, datesOnly: true);
 
     private static (Schedule Schedule, long? Version) Stored(string name, JsonBody body) => (ScheduleBody.Read(name, body), body.Version());
 
-    private static string? ReasonIn(JsonBody body) => body.Text("reason", "Why", MaxReason, required: true);
+    private static string? ReasonIn(JsonBody body) => body.MaskedText("reason", "Why", MaxReason, required: true);
 
     private async Task Put(HttpContext context)
     {

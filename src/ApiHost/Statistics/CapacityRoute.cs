@@ -1,3 +1,4 @@
+using Cavra.Actors.ApiHost.Accounts;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Identity;
 using Cavra.Actors.ApiHost.OpenApi;
@@ -6,7 +7,7 @@ using Cavra.Actors.Queries;
 namespace Cavra.Actors.ApiHost.Statistics;
 
 /// <summary><c>GET /api/v1/worker-history</c>: how busy the workers were within a day.</summary>
-internal sealed class CapacityRoute(ICapacityHistory history, TimeProvider time)
+internal sealed class CapacityRoute(ICapacityHistory history, EnvironmentScope scope, TimeProvider time)
 {
     private const int Day = 24;
 
@@ -27,6 +28,8 @@ internal sealed class CapacityRoute(ICapacityHistory history, TimeProvider time)
         var hours = query.Number("hours", Day, 1, Day)!.Value;
         if (!await query.IsGood()) return;
         var since = time.GetUtcNow() - TimeSpan.FromHours(hours);
-        await Answer.Json(context, StatusCodes.Status200OK, await history.Read(Caller.Of(context).Actor.Tenant, since, context.RequestAborted));
+        var found = await history.Read(Caller.Of(context).Actor.Tenant, since, context.RequestAborted);
+        var failures = await scope.FilterByRunAsync(context, found.Failures, f => f.SessionId);
+        await Answer.Json(context, StatusCodes.Status200OK, found with { Failures = failures });
     }
 }

@@ -1,3 +1,4 @@
+using Cavra.Actors.ApiHost.Accounts;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Identity;
 using Cavra.Actors.ApiHost.OpenApi;
@@ -7,7 +8,7 @@ using Cavra.Actors.Runbooks;
 namespace Cavra.Actors.ApiHost.Statistics;
 
 /// <summary><c>GET /api/v1/runbooks/{id}/statistics</c>: how its runs went, in one bounded answer.</summary>
-internal sealed class RunbookStatisticsRoute(IRunbookStatistics statistics, IGrainFactory grains, TimeProvider time)
+internal sealed class RunbookStatisticsRoute(IRunbookStatistics statistics, IGrainFactory grains, EnvironmentScope scope, TimeProvider time)
 {
     private const int DefaultDays = 30;
     private const int MaxDays = 366;
@@ -38,6 +39,7 @@ internal sealed class RunbookStatisticsRoute(IRunbookStatistics statistics, IGra
         }
 
         var since = time.GetUtcNow() - TimeSpan.FromDays(days);
-        await Answer.Json(context, StatusCodes.Status200OK, await statistics.Read(tenant, id, since, context.RequestAborted));
+        var environments = scope.GetEnvironments(Caller.Of(context).Actor);
+        await Answer.Json(context, StatusCodes.Status200OK, await statistics.Read(tenant, id, since, environments, context.RequestAborted));
     }
 }

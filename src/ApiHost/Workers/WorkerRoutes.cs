@@ -1,3 +1,4 @@
+using Cavra.Actors.ApiHost.Accounts;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Idempotency;
 using Cavra.Actors.ApiHost.Identity;
@@ -13,7 +14,7 @@ namespace Cavra.Actors.ApiHost.Workers;
 /// <summary>
 /// Contract section Workers: list, one, drain, undrain, unregister. A worker that serves other tenants only does not exist for the caller.
 /// </summary>
-internal sealed class WorkerRoutes(IGrainFactory grains, IdempotentRequests requests)
+internal sealed class WorkerRoutes(IGrainFactory grains, IdempotentRequests requests, EnvironmentScope scope)
 {
     private const int MaxReason = 2000;
     private static readonly BodyDoc Reason = new("WorkerReason", static body => ReasonIn(body));
@@ -96,6 +97,7 @@ internal sealed class WorkerRoutes(IGrainFactory grains, IdempotentRequests requ
             var mine = all.Where(w =>
                 !w.InProcess
                 && Serves(w, tenant)
+                && scope.CanRead(Caller.Of(context).Actor, w)
                 && (state is null || w.State == state)
                 && (environment is null || w.Environments.Contains(environment.Value))
             );
@@ -105,7 +107,9 @@ internal sealed class WorkerRoutes(IGrainFactory grains, IdempotentRequests requ
 
     private async Task Get(HttpContext context)
     {
-        if (await Find(context) is { } worker) await Answer.Json(context, StatusCodes.Status200OK, worker);
+        if (await Find(context) is not { } worker) return;
+        if (scope.CanRead(Caller.Of(context).Actor, worker)) await Answer.Json(context, StatusCodes.Status200OK, worker);
+        else await scope.WriteRefusalAsync(context, $"Worker {worker.WorkerId}");
     }
 
     private Task Drain(HttpContext context) =>
@@ -134,7 +138,7 @@ internal sealed class WorkerRoutes(IGrainFactory grains, IdempotentRequests requ
         });
     }
 
-    private static string ReasonIn(JsonBody body) => body.Text("reason", "Why", MaxReason) ?? "";
+    private static string ReasonIn(JsonBody body) => body.MaskedText("reason", "Why", MaxReason) ?? "";
 
     private async ValueTask<WorkerView?> Find(HttpContext context)
     {

@@ -7,7 +7,8 @@ namespace Cavra.Actors.Queries;
 public interface IRunbookStatistics
 {
     /// <summary>Statistics of the runs that were requested since a moment.</summary>
-    Task<RunbookStatistics> Read(TenantId tenant, string runbookId, DateTimeOffset since, CancellationToken cancellationToken);
+    Task<RunbookStatistics> Read(
+        TenantId tenant, string runbookId, DateTimeOffset since, ImmutableArray<TargetEnvironment> environments, CancellationToken cancellationToken);
 }
 
 /// <summary>How the runs of a runbook went. Bounded however many there were: what was left out is said.</summary>

@@ -1,5 +1,6 @@
 using Cavra.Actors.Clock;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Policy;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -43,8 +44,11 @@ public sealed class AccountLimits(IAccountDirectory directory, IAccountStore sto
     }
 
     /// <summary>The same for what a plan was asked for or made for.</summary>
-    public Refusal? Scope(PlanRequest request, SessionPlan? plan) =>
-        Scope(request.Actor, plan?.RunbookId ?? request.RunbookId, plan?.Environment);
+    public Refusal? Scope(PlanRequest request, SessionPlan? plan) => Scope(
+        request.Actor,
+        plan?.RunbookId ?? request.RunbookId,
+        // Without a plan, the refusal would describe the requested environment: its hosts, credentials and policy.
+        plan?.Environment ?? (request.DerivesProfile ? null : EnvironmentProfiles.Of(request.EnvironmentProfile).Environment));
 
     /// <summary>
     /// Whether a person has seen a token of the account that started a run, one that was in force then: the run may be that person's own, even if

@@ -16,7 +16,7 @@ internal sealed class RunbookStatisticsReader(DatabaseReads reads) : IRunbookSta
     private const int MostWithSteps = 1000;
 
     private const string Runs = """
-        FROM execution_sessions WHERE tenant_id = $1 AND runbook_id = $2 AND created_at >= $3
+        FROM execution_sessions WHERE tenant_id = $1 AND runbook_id = $2 AND created_at >= $3 AND environment = ANY($4)
         """;
 
     // From the first step: before that a run waits in the queue. A step that was tried again has lost its first beginning; the run's turn stands in.
@@ -35,14 +35,14 @@ internal sealed class RunbookStatisticsReader(DatabaseReads reads) : IRunbookSta
             percentile_disc(0.95) WITHIN GROUP (ORDER BY ms) FILTER (WHERE state = 'completed')
         FROM (
             SELECT state, (created_at AT TIME ZONE 'UTC')::date AS day, {Duration} AS ms
-            FROM (SELECT * {Runs} ORDER BY session_id DESC LIMIT $4) s) newest
+            FROM (SELECT * {Runs} ORDER BY session_id DESC LIMIT $5) s) newest
         GROUP BY GROUPING SETS ((), (day)) ORDER BY day NULLS FIRST
         """;
 
     private const string NewestStatement = $"""
         SELECT session_id, runbook_version, state, created_at, {Duration}, (
             SELECT coalesce(sum(execution_ms), 0)::bigint FROM execution_steps t WHERE t.session_id = s.session_id AND t.tenant_id = $1)
-        FROM (SELECT * {Runs} AND completed_at IS NOT NULL ORDER BY session_id DESC LIMIT $4) s ORDER BY session_id
+        FROM (SELECT * {Runs} AND completed_at IS NOT NULL ORDER BY session_id DESC LIMIT $5) s ORDER BY session_id
         """;
 
     // Two steps of a runbook may have one name: the first of them is compared with the first ones of other runs.
@@ -52,15 +52,18 @@ internal sealed class RunbookStatisticsReader(DatabaseReads reads) : IRunbookSta
             percentile_disc(0.5) WITHIN GROUP (ORDER BY execution_ms), percentile_disc(0.95) WITHIN GROUP (ORDER BY execution_ms)
         FROM (
             SELECT t.*, row_number() OVER (PARTITION BY session_id, name ORDER BY step_number) AS place
-            FROM (SELECT session_id {Runs} ORDER BY session_id DESC LIMIT $4) newest JOIN execution_steps t USING (session_id) WHERE t.tenant_id = $1) steps
-        GROUP BY name, place ORDER BY number, name LIMIT $5
+            FROM (SELECT session_id {Runs} ORDER BY session_id DESC LIMIT $5) newest
+            JOIN execution_steps t USING (session_id) WHERE t.tenant_id = $1) steps
+        GROUP BY name, place ORDER BY number, name LIMIT $6
         """;
 
     // More than a runbook may have: what several versions had together.
     private const int MostSteps = 500;
 
-    public async Task<RunbookStatistics> Read(TenantId tenant, string runbookId, DateTimeOffset since, CancellationToken cancellationToken)
+    public async Task<RunbookStatistics> Read(
+        TenantId tenant, string runbookId, DateTimeOffset since, ImmutableArray<TargetEnvironment> environments, CancellationToken cancellationToken)
     {
+        string[] names = [.. environments.Select(e => e.WireName())];
         var days = await ReadAsync(NumbersStatement, NumbersOf, MostCounted + 1);
         var total = days[0].Numbers;
         return new()
@@ -76,7 +79,7 @@ internal sealed class RunbookStatisticsReader(DatabaseReads reads) : IRunbookSta
 
         Task<ImmutableArray<T>> ReadAsync<T>(string statement, Func<NpgsqlDataReader, T> row, params object[] limits) => reads.AsTenantAsync(
             tenant,
-            DatabaseReads.Sql(statement, [tenant.Value, runbookId, since.UtcDateTime, .. limits]),
+            DatabaseReads.Sql(statement, [tenant.Value, runbookId, since.UtcDateTime, names, .. limits]),
             (reader, token) => RowReader.ReadAllAsync(reader, row, token),
             cancellationToken
         );

@@ -71,17 +71,20 @@ internal sealed class TestWorker : IAsyncDisposable
         string id,
         string tenant,
         string? protocol = "cavra.agent.batch.v1",
-        int concurrency = 8
+        int concurrency = 8,
+        bool hasSsh = false
     )
     {
         // One certificate for both: a worker's key is its identity.
-        return await Open(host, id, TlsOf(host, host.Authority.IssueWorker(id, tenant, DateTimeOffset.UtcNow)), protocol, concurrency);
+        var tls = TlsOf(host, host.Authority.IssueWorker(id, tenant, DateTimeOffset.UtcNow));
+        return await Open(host, id, tls, protocol, Registration(concurrency, hasSsh));
     }
 
     /// <summary>The same worker, by the same certificate, once more.</summary>
-    public static Task<TestWorker> Reconnect(TestHost host, TestWorker before) => Open(host, before.Id, before.Tls, "cavra.agent.batch.v1", 8);
+    public static Task<TestWorker> Reconnect(TestHost host, TestWorker before) =>
+        Open(host, before.Id, before.Tls, "cavra.agent.batch.v1", Registration());
 
-    private static async Task<TestWorker> Open(TestHost host, string id, SslClientAuthenticationOptions tls, string? protocol, int concurrency)
+    private static async Task<TestWorker> Open(TestHost host, string id, SslClientAuthenticationOptions tls, string? protocol, object registration)
     {
 #pragma warning disable CA2000 // The client owns its handler.
         var http = new HttpClient(new SocketsHttpHandler { SslOptions = tls })
@@ -91,7 +94,7 @@ internal sealed class TestWorker : IAsyncDisposable
         };
 #pragma warning restore CA2000
         var worker = new TestWorker(id, http, tls);
-        var registered = await worker.Http.Post("/api/v1/agent/register", Registration(concurrency));
+        var registered = await worker.Http.Post("/api/v1/agent/register", registration);
         registered.Status.ShouldBe(200, registered.Text);
         if (protocol is not null) worker._socket.Options.AddSubProtocol(protocol);
         using var invoker = new HttpMessageInvoker(new SocketsHttpHandler { SslOptions = tls });
@@ -104,9 +107,9 @@ internal sealed class TestWorker : IAsyncDisposable
         return worker;
     }
 
-    public static object Registration(int concurrency = 8) => new
+    public static object Registration(int concurrency = 8, bool hasSsh = false) => new
     {
-        capabilities = new[] { "shell", "input-files", "kept-files" },
+        capabilities = (string[])["shell", "input-files", "kept-files", .. hasSsh ? ["ssh-client"] : Array.Empty<string>()],
         network_segment = "local",
         environments = new[] { "dev", "staging", "prod" },
         max_concurrency = concurrency,

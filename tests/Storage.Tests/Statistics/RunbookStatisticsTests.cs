@@ -99,7 +99,8 @@ public sealed class RunbookStatisticsTests(StorageFixture fixture) : IClassFixtu
     }
 
     private Task<RunbookStatistics> Read(string runbook) =>
-        fixture.Storage.RunbookStatistics.Read(new("demo"), runbook, Noon.AddDays(-1), CancellationToken.None);
+        fixture.Storage.RunbookStatistics.Read(
+            new("demo"), runbook, Noon.AddDays(-1), [.. Enum.GetValues<TargetEnvironment>()], CancellationToken.None);
 
     // Number, state, version, hours after noon, seconds that it took.
     private Task<object?> Runs(string runbook, string runs, string tenant = "demo") =>

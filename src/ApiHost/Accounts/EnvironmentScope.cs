@@ -1,0 +1,98 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.Accounts;
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Identity;
+using Cavra.Actors.BreakGlass;
+using Cavra.Actors.Hooks;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Policy;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+using Cavra.Actors.Workers;
+
+namespace Cavra.Actors.ApiHost.Accounts;
+
+/// <summary>Decides what a service account that is limited to some environments may read. What has no known environment is hidden from it.</summary>
+internal sealed class EnvironmentScope(AccountLimits accounts, ISessionReader sessions, IGrainFactory grains)
+{
+    private static readonly ImmutableArray<TargetEnvironment> All = [.. Enum.GetValues<TargetEnvironment>()];
+
+    /// <summary>Returns the environments that the actor may read.</summary>
+    public ImmutableArray<TargetEnvironment> GetEnvironments(Actor actor) =>
+        ServiceAccount.NameOf(actor) is null ? All : [.. All.Where(environment => CanRead(actor, environment))];
+
+    /// <summary>Whether any environment is hidden from the actor.</summary>
+    public bool IsLimited(Actor actor) => GetEnvironments(actor).Length < All.Length;
+
+    /// <summary>Whether the actor may read an environment.</summary>
+    public bool CanRead(Actor actor, TargetEnvironment environment) => accounts.Sees(actor, environment);
+
+    /// <summary>Whether a worker serves one of the actor's environments.</summary>
+    public bool CanRead(Actor actor, WorkerView worker) => !IsLimited(actor) || worker.Environments.Any(environment => CanRead(actor, environment));
+
+    /// <summary>Whether the actor may read every run that a profile starts; without a profile, the runbook's environments decide.</summary>
+    public async Task<bool> CanReadAsync(Actor actor, EnvironmentProfile? profile, string? runbookId)
+    {
+        if (!IsLimited(actor)) return true;
+        if (profile is { } known) return CanRead(actor, EnvironmentProfiles.Of(known).Environment);
+        if (runbookId is null || await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).Get(runbookId, null) is not { } runbook) return false;
+        return JsonNode.Parse(runbook.CanonicalJson)?["environments"] is JsonArray { Count: > 0 } names
+            && names.All(name => WireNames<TargetEnvironment>.TryParse(name!.GetValue<string>(), out var environment) && CanRead(actor, environment));
+    }
+
+    /// <summary>Whether all rules of a hook stay in the actor's environments: its deliveries mix the alerts of all rules.</summary>
+    public async Task<bool> CanReadAsync(Actor actor, Hook hook)
+    {
+        if (!IsLimited(actor)) return true;
+        foreach (var rule in hook.Rules)
+        {
+            EnvironmentProfile? profile = WireNames<EnvironmentProfile>.TryParse(rule.EnvironmentProfile ?? "", out var parsed) ? parsed : null;
+            if (!await CanReadAsync(actor, profile, rule.Runbook)) return false;
+        }
+
+        return !hook.Rules.IsEmpty;
+    }
+
+    /// <summary>Returns the items whose run the caller may read.</summary>
+    public async Task<ImmutableArray<T>> FilterByRunAsync<T>(HttpContext context, ImmutableArray<T> items, Func<T, SessionId> getRun)
+    {
+        if (!IsLimited(Caller.Of(context).Actor)) return items;
+        var readable = new HashSet<SessionId>();
+        foreach (var run in items.Select(getRun).Distinct())
+        {
+            if (await CanReadRunAsync(context, run)) readable.Add(run);
+        }
+
+        return [.. items.Where(item => readable.Contains(getRun(item)))];
+    }
+
+    /// <summary>Hides the reason and the review notes of a break-glass, unless it belongs to a run that the caller may read.</summary>
+    public async Task<BreakGlassItem> RestrictAsync(HttpContext context, BreakGlassItem item) =>
+        !IsLimited(Caller.Of(context).Actor) || (item.SessionId is { } run && await CanReadRunAsync(context, run))
+            ? item
+            : item with { Reason = RestrictedViews.Hidden, Notes = null };
+
+    /// <summary>Answers 403 and returns true if the caller may not read the environment.</summary>
+    public async Task<bool> RefuseAsync(HttpContext context, TargetEnvironment environment)
+    {
+        if (accounts.Scope(Caller.Of(context).Actor, null, environment) is not { } refusal) return false;
+        await ProblemAnswer.Write(context, refusal);
+        return true;
+    }
+
+    /// <summary>Answers 403 for something that is not confined to the caller's environments.</summary>
+    public Task WriteRefusalAsync(HttpContext context, string subject)
+    {
+        var allowed = string.Join(", ", GetEnvironments(Caller.Of(context).Actor).Select(environment => environment.WireName()));
+        return ProblemAnswer.Write(
+            context, "account_scope", $"{subject} is outside this account's environments ({allowed}). Ask an admin to extend the account.");
+    }
+
+    private async Task<bool> CanReadRunAsync(HttpContext context, SessionId run)
+    {
+        var actor = Caller.Of(context).Actor;
+        return await sessions.Head(actor.Tenant, run, context.RequestAborted) is { } head && CanRead(actor, head.Environment);
+    }
+}

@@ -1,0 +1,39 @@
+using Cavra.Actors.Redaction;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.ApiHost.Investigations;
+
+/// <summary>Refuses typed commands that contain a secret. The refusal names the position, never the value.</summary>
+internal static class CommandSecrets
+{
+    /// <summary>The error code.</summary>
+    public const string Code = "secret_in_command";
+
+    private const string Fix = "Commands are stored and shown to other users. Store the secret as a credential (cavra credential put) "
+        + "and use it in a runbook (cavra do --use), or read it from a file on the host. "
+        + "If the value is not a secret, end the line with '# gitleaks:allow'.";
+
+    /// <summary>Checks a command, its rollback and the commands after it; returns null if none contains a secret.</summary>
+    public static Refusal? Check(AdHocCommand request, RedactionRules rules)
+    {
+        foreach (var (index, command) in request.All().Index())
+        {
+            var prefix = index == 0 ? "" : $"then[{index - 1}].";
+            var refusal = CheckField(prefix + "command", command.Text, rules) ?? CheckField(prefix + "rollback", command.Rollback, rules);
+            if (refusal is not null) return refusal;
+        }
+
+        return null;
+    }
+
+    private static Refusal? CheckField(string field, string? text, RedactionRules rules)
+    {
+        if (text is null || TypedSecret.Find(text, rules) is not { } secret) return null;
+        var problem = $"contains a secret at line {secret.Line}, column {secret.Column} (redaction rule '{secret.Rule}')";
+        return Refusal.Of(Code, $"{field} {problem}. {Fix}") with
+        {
+            Errors = ImmutableSortedDictionary<string, ImmutableArray<string>>.Empty.Add(field, [problem]),
+        };
+    }
+}
