@@ -56,7 +56,7 @@ internal static class RunFiles
             var name = (file.Text("host") is { Length: > 0 } host ? host + "/" : "") + file.Text("name");
             // The API's word, and still a path on this machine.
             if (!KeptFile.IsName(name)) throw new CliFailureException($"the API names a file {name}, which is no name for one here.");
-            var path = Path.Combine(folder, name);
+            var path = Path.Combine(folder, OperatingSystem.IsWindows() ? name.Replace(':', '_') : name);
             try
             {
                 Directory.CreateDirectory(Path.GetDirectoryName(path)!);

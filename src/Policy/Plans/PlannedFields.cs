@@ -14,10 +14,12 @@ public static class PlannedFields
     private static readonly ImmutableArray<StepField> Taken = [.. StepFields.All.Where(f => f.Plan is not null)];
 
     /// <summary>Capabilities that every worker of this release has.</summary>
-    public static ImmutableArray<string> Capabilities { get; } = [.. OfWorkers.Select(f => f.Capability!)];
+    public static ImmutableArray<string> Capabilities { get; } = [.. OfWorkers.Select(f => f.Capability!), KeptFile.PatternCapability];
 
     /// <summary>Capabilities that the fields of a step ask for.</summary>
-    public static IEnumerable<string> Needs(RunbookStep step) => OfWorkers.Where(f => !f.Get(step).IsEmpty).Select(f => f.Capability!);
+    public static IEnumerable<string> Needs(RunbookStep step) => OfWorkers.Where(f => !f.Get(step).IsEmpty).Select(f => f.Capability!)
+        // A name with an input counts as extended: its value is not known here.
+        .Concat(step.Keep.Any(KeptFile.IsExtended) ? [KeptFile.PatternCapability] : []);
 
     /// <summary>What people see of a step beside its command and what it reaches, by the name of the field. Default: nothing.</summary>
     public static ImmutableArray<NamedValue> Shown(PlannedStep step)

@@ -24,15 +24,16 @@ internal static class StepParts
     public static readonly Shape AbsolutePath = new TextShape("An absolute path.", 4096, "^(/|\\{\\{)", "an absolute path");
 
     public static readonly ListShape Keep = new(
-        "Files in its folder that are stored with the run; * and ? for any.",
+        "Files in its folder that are stored with the run; * and ? match within a folder, ** any folders.",
         new TextShape(
             "dump.sql.gz, or reports/*.html.",
             KeptFile.MaxName,
             KeptFile.PatternShape,
-            "a path in the step's folder, without .. and blanks"
+            "a path in the step's folder, without .. and the characters \\ $ ` ; | < > \""
         )
         {
             TakesInputs = true,
+            GetFormatLevel = name => KeptFile.HasPlainCharacters(name) || name.Contains("{{", StringComparison.Ordinal) ? 0 : FormatLevel.Seventh,
         },
         1,
         KeptFile.MaxPatterns,

@@ -19,45 +19,66 @@ internal sealed partial class CommandProcess
 
     private const int MostAnswer = 256 * 1024;
 
-    /// <summary>Stores the files of a command that ended well. Without them the step has not done what it was to do.</summary>
+    /// <summary>
+    /// Stores the files of a command that ran. A successful command fails if they cannot be stored; a failed one keeps its own reason, and what there
+    /// is of its files.
+    /// </summary>
     private async Task<StepEnd> Keep(
         FileKeeper keeper, StepRun step, PlannedHost? host, StepEnd end, OutputPump pump, CancellationToken cancellationToken)
     {
-        var gathered = new List<LeftFile>();
+        var hasSucceeded = end.Outcome == StepOutcome.Succeeded;
+        if (!hasSucceeded && (end.Outcome != StepOutcome.Failed || cancellationToken.IsCancellationRequested))
+            return end;
+        var prefix = host is null ? "" : host.Name + ": ";
+        var (kept, problem) = await TryKeepAsync(keeper, step, host, hasSucceeded, cancellationToken);
+        if (problem is not null)
+        {
+            problem = prefix + step.Redactor.Text(problem);
+            if (!hasSucceeded)
+                await pump.Say($"no files were kept: {problem}\n");
+            var reason = cancellationToken.IsCancellationRequested ? StepReason.Cancelled : StepReason.ExpectationFailed;
+            return hasSucceeded ? Failed(end, problem) with { Reason = reason } : end;
+        }
+
+        foreach (var file in kept)
+            await pump.Say($"{prefix}kept {file.Name}, {FileKeeper.Bytes(file.Size)}, SHA-256 {file.Sha256}\n");
+        foreach (var pattern in keeper.Names.Where(pattern => !kept.Any(file => KeptFile.Fits(pattern, file.Name))))
+            await pump.Say($"{prefix}keep: no file matches '{pattern}'\n");
+        return kept.IsEmpty ? end : end with { KeptFiles = kept };
+    }
+
+    /// <param name="requiresNames">Whether a name without wildcards must exist.</param>
+    private async Task<(ImmutableArray<KeptFile> Kept, string? Problem)> TryKeepAsync(
+        FileKeeper keeper, StepRun step, PlannedHost? host, bool requiresNames, CancellationToken cancellationToken)
+    {
+        var copies = new List<LeftFile>();
         try
         {
-            var (files, problem) = host is null
-                ? (StepFolder.Find(step.WorkFolder, keeper.Names, out var lacking), lacking)
-                : await Remote(keeper, step, host, cancellationToken);
-            problem ??= await keeper.RoomProblem(files, cancellationToken);
+            var (files, problem) = host is null ? (StepFolder.Find(step.WorkFolder, keeper.Names), null)
+                : await Remote(step, host, cancellationToken);
+            problem ??= StepFolder.ProblemOf(files) ?? await keeper.RoomProblem(files, cancellationToken);
             if (problem is null && host is not null)
             {
-                foreach (var file in files)
-                    gathered.Add(file with { Path = keeper.Gather() });
-                foreach (var file in gathered)
-                    problem ??= await Fetch(step, host, file, cancellationToken);
+                copies.AddRange(files.Select(file => file with { Path = keeper.Gather() }));
+                (files, problem) = await FetchAllAsync(step, host, copies, cancellationToken);
             }
 
-            if (problem is not null)
-                return Failed(end, problem);
-            (var kept, problem) = await keeper.Keep(host is null ? files : gathered, step.Redactor, cancellationToken);
-            if (problem is not null)
-                return Failed(end, problem);
-            foreach (var file in kept)
-                await pump.Say($"{(host is null ? "" : host.Name + ": ")}kept {file.Name}, {FileKeeper.Bytes(file.Size)}, SHA-256 {file.Sha256}\n");
-            return end with { KeptFiles = kept };
+            if (requiresNames && keeper.Names.FirstOrDefault(name => !KeptFile.IsPattern(name) && files.All(f => f.Name != name)) is { } missing)
+                problem ??= $"the step left no plain file {missing}, which it is to keep";
+            return problem is null ? await keeper.Keep(files, step.Redactor, cancellationToken) : ([], problem);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            return Failed(end, "stopped while its files were stored: none is kept") with { Reason = StepReason.Cancelled };
+            return ([], "stopped while its files were stored: none is kept");
         }
-        catch (Exception error) when (error is AgentServerException or IOException or UnauthorizedAccessException or OperationCanceledException)
+        catch (Exception error) when (
+            error is AgentServerException or IOException or UnauthorizedAccessException or OperationCanceledException or SandboxException)
         {
-            return Failed(end, $"its files are not kept: {error.Message}");
+            return ([], $"its files are not kept: {error.Message}");
         }
         finally
         {
-            gathered.ForEach(file => File.Delete(file.Path));
+            copies.ForEach(file => File.Delete(file.Path));
         }
     }
 
@@ -86,34 +107,43 @@ internal sealed partial class CommandProcess
 
     /// <summary>The files on a host that are to be kept, with their sizes; or why one cannot be.</summary>
     private async Task<(ImmutableArray<LeftFile> Files, string? Problem)> Remote(
-        FileKeeper keeper, StepRun step, PlannedHost host, CancellationToken cancellationToken)
+        StepRun step, PlannedHost host, CancellationToken cancellationToken)
     {
         using var answer = new MemoryStream();
         if (await Ask(step, host, "", answer, MostAnswer, cancellationToken) is { } problem)
-            return ([], $"{host.Name}: the files to keep cannot be listed: {problem}");
+            return ([], $"the files to keep cannot be listed: {problem}");
         var found = new List<LeftFile>();
         foreach (var line in Encoding.UTF8.GetString(answer.ToArray()).Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
             if (line.Split(" ./", 2) is not [var size, var name]
                 || !long.TryParse(size, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes))
-                return ([], $"{host.Name}: a file to keep has a name that cannot be read");
+                return ([], "a file to keep has a line break in its name. Rename the file");
             if (found.TrueForAll(known => known.Name != name))
                 found.Add(new LeftFile(name, "", bytes));
         }
 
-        var missing = keeper.Names.FirstOrDefault(name => !KeptFile.IsPattern(name) && found.TrueForAll(f => f.Name != name));
-        return missing is not null ? ([], $"{host.Name}: the step left no plain file {missing}, which it is to keep")
-            : StepFolder.ProblemOf(found) is { } wrong ? ([], $"{host.Name}: {wrong}")
-            : ([.. found], null);
+        return ([.. found], null);
     }
 
-    /// <summary>Copies a file of a host to its place here; answers why that did not go, or null.</summary>
-    private async Task<string?> Fetch(StepRun step, PlannedHost host, LeftFile file, CancellationToken cancellationToken)
+    /// <summary>
+    /// Copies files from a host. A file that grows is cut at its listed size, one that shrinks is copied as it is then, and one that was rotated away
+    /// is left out.
+    /// </summary>
+    private async Task<(ImmutableArray<LeftFile> Files, string? Problem)> FetchAllAsync(
+        StepRun step, PlannedHost host, List<LeftFile> files, CancellationToken cancellationToken)
     {
-        await using var to = new FileStream(file.Path, FileMode.CreateNew, FileAccess.Write, FileShare.None);
-        if (await Ask(step, host, "./" + file.Name, to, file.Size, cancellationToken) is { } problem)
-            return $"{file.Name} of {host.Name} is not kept: {problem}";
-        return to.Length == file.Size ? null : $"{file.Name} of {host.Name} is not kept: it changed while it was read";
+        var fetched = ImmutableArray.CreateBuilder<LeftFile>();
+        foreach (var file in files)
+        {
+            await using var to = new FileStream(file.Path, FileMode.CreateNew, FileAccess.Write, FileShare.None);
+            if (await Ask(step, host, "./" + file.Name, to, file.Size, cancellationToken) is { } problem)
+                return ([], $"{file.Name} is not kept: {problem}");
+            // A host sends nothing both for an empty file and for a missing one.
+            if (to.Length > 0 || file.Size == 0 || (await Remote(step, host, cancellationToken)).Files.Any(f => f.Name == file.Name))
+                fetched.Add(file with { Size = to.Length });
+        }
+
+        return (fetched.ToImmutable(), null);
     }
 
     /// <summary>
@@ -151,7 +181,7 @@ internal sealed partial class CommandProcess
         return error.ExitCode switch
         {
             null => "the connection broke",
-            0 when isLonger => "it is longer than expected",
+            0 when isLonger && wanted.Length == 0 => $"more than {KeptFile.MaxFiles} files match. Pack them into one",
             0 => null,
             _ => step.Redactor.Text(said.Trim()) is { Length: > 0 } words ? words : $"exit code {error.ExitCode}",
         };
@@ -163,9 +193,9 @@ internal sealed partial class CommandProcess
         long taken = 0;
         while (await from.ReadAsync(buffer) is var read and > 0)
         {
+            if (taken < most)
+                await to.WriteAsync(buffer.AsMemory(0, (int)Math.Min(read, most - taken)));
             taken += read;
-            if (taken <= most)
-                await to.WriteAsync(buffer.AsMemory(0, read));
         }
 
         return taken <= most;

@@ -27,7 +27,7 @@ public sealed class KeptFileTests
     [InlineData("a/../../up", false)]
     [InlineData("a//b", false)]
     [InlineData("a\\b", false)]
-    [InlineData("c:evil", false)]
+    [InlineData("12:30 [a] 😀.log", true)]
     [InlineData("a\nb", false)]
     [InlineData(".", false)]
     [InlineData("", false)]
@@ -38,7 +38,6 @@ public sealed class KeptFileTests
     [InlineData("../secrets")]
     [InlineData("a/../../b")]
     [InlineData("$(id).gz")]
-    [InlineData("a b")]
     [InlineData("a;id")]
     public void KeepThatLeadsElsewhere_IsRefusedWithItsPlace(string name)
     {
@@ -72,6 +71,13 @@ public sealed class KeptFileTests
         var origin = StepOrigin.Of(none);
         new[] { plan, other, none }.Select(p => StepDigest.Of(p.Steps[0], origin)).Distinct().Count().ShouldBe(3);
     }
+
+    [Theory]
+    [InlineData("logs/*.log", false)]
+    [InlineData("logs/**/*.log", true)]
+    [InlineData("report [1] 12:30.txt", true)]
+    public void NewKindOfPattern_NeedsAWorkerThatUnderstandsIt(string pattern, bool isNeeded) =>
+        Plan($"keep: ['{pattern}'], ").Requirements.Capabilities.Contains(KeptFile.PatternCapability).ShouldBe(isNeeded);
 
     [Theory]
     [InlineData("shop", null)]

@@ -52,15 +52,13 @@ public sealed class KeptFileTests(SandboxFixture sandbox) : IClassFixture<Sandbo
         _orchestrator.Kept.ShouldBeEmpty();
     }
 
-    [Theory]
-    [InlineData("exit 3", "dump.gz")]
-    [InlineData("echo >ok.txt", "*.none")]
-    public async Task StepThatFailed_OrFilesThatNoPatternMeans_KeepNothing(string script, string keep)
+    [Fact]
+    public async Task PatternWithoutAMatch_IsReported()
     {
-        var (end, _) = await Run($"echo x >dump.gz; {script}", [keep]);
+        var (end, said) = await Run("echo x >dump.gz", ["*.none"]);
 
-        end.Reason.ShouldBe(script == "exit 3" ? StepReason.ExitCode : null);
-        _orchestrator.Kept.ShouldBeEmpty();
+        end.Outcome.ShouldBe(StepOutcome.Succeeded, end.Detail);
+        said.Text("status").ShouldContain("keep: no file matches '*.none'");
     }
 
     [Fact]
@@ -107,6 +105,9 @@ public sealed class KeptFileTests(SandboxFixture sandbox) : IClassFixture<Sandbo
             said.Text("stdout").ShouldContain(host.KeptFiles[1].Sha256);
             _orchestrator.Kept[host.KeptFiles[1].Sha256].Length.ShouldBe(host.KeptFiles[1].Size);
         }
+
+        var (growing, _) = await OnHosts("echo a >'a b.log'; (for n in $(seq 300000); do echo $n; done >>'a b.log' 2>&1 &)", ["**/a b.log"]);
+        growing.Outcome.ShouldBe(StepOutcome.Succeeded, growing.Detail);
 
         var (without, _) = await OnHosts("true", ["a.txt"]);
         without.Outcome.ShouldBe(StepOutcome.Failed);

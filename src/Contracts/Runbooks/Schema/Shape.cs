@@ -19,6 +19,9 @@ public sealed record TextShape(
 {
     /// <summary>Whether templates of inputs may stand in it: it fits the pattern once they are filled in.</summary>
     public bool TakesInputs { get; init; }
+
+    /// <summary>Returns the format level that a host must know to accept a value; null if all hosts accept the same values.</summary>
+    public Func<string, int>? GetFormatLevel { get; init; }
 }
 
 /// <summary>An argument of a command: text, or a number or boolean taken as written (<c>["sleep", 5]</c>).</summary>

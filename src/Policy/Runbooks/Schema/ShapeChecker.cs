@@ -33,6 +33,8 @@ internal sealed class ShapeChecker(ProblemList problems)
                 break;
             default:
                 CheckScalar(node, shape, path);
+                if (node is RawScalar scalar && (shape as TextShape)?.GetFormatLevel?.Invoke(scalar.Text) is { } level && level > Newest.Level)
+                    Newest = new(level, path);
                 break;
         }
     }

@@ -1,4 +1,3 @@
-using System.IO.Compression;
 using System.Security.Cryptography;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
@@ -15,11 +14,6 @@ namespace Cavra.Actors.WorkerAgent.Execution.Keeping;
 /// <param name="gathering">A folder of the worker's own for files that come from other machines first.</param>
 internal sealed class FileKeeper(IAgentServer server, SessionId session, ImmutableArray<string> keep, string gathering, TimeProvider time)
 {
-    /// <summary>What a gzip file holds is looked through for secrets up to here.</summary>
-    private const long MostUnpacked = 1L << 30;
-
-    private const int ReadBytes = 128 * 1024;
-
     // As long as a worker may be without its orchestrator before its sessions are given up for good.
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(15);
@@ -49,8 +43,8 @@ internal sealed class FileKeeper(IAgentServer server, SessionId session, Immutab
         var kept = ImmutableArray.CreateBuilder<KeptFile>(files.Count);
         foreach (var file in files)
         {
-            if (await SecretIn(file, redactor, cancellationToken) is { } credential)
-                return ([], $"{file.Name} is not kept: it holds the value of {credential}");
+            if (await Task.Run(() => FindSecret(file, redactor, cancellationToken), cancellationToken) is { } problem)
+                return ([], $"{redactor.Text(file.Name)} is not kept: {problem}");
             kept.Add(await Digested(file, cancellationToken));
         }
 
@@ -119,47 +113,17 @@ internal sealed class FileKeeper(IAgentServer server, SessionId session, Immutab
         return new KeptFile(file.Name, content.Length, Convert.ToHexStringLower(await SHA256.HashDataAsync(content, cancellationToken)));
     }
 
-    /// <summary>The credential whose value the file or its name holds, in any form that output is searched for; null when none is found.</summary>
-    private static async Task<string?> SecretIn(LeftFile file, Redactor redactor, CancellationToken cancellationToken)
+    /// <summary>Returns why a file must not be kept: it or its name has a credential's value, or it cannot be searched. Null if it may be.</summary>
+    private static string? FindSecret(LeftFile file, Redactor redactor, CancellationToken cancellationToken)
     {
-        using (var look = redactor.Look())
-        {
-            look.Push(System.Text.Encoding.UTF8.GetBytes(file.Name));
-            if (look.FoundValue is { } named)
-                return named;
-        }
-
-        await using var content = Open(file);
-        if (await SecretIn(content, redactor, long.MaxValue, cancellationToken) is { } found)
-            return found;
-        content.Position = 0;
-        if (content.ReadByte() != 0x1f || content.ReadByte() != 0x8b)
+        if (!redactor.HasValues)
             return null;
-        content.Position = 0;
-        await using var unpacked = new GZipStream(content, CompressionMode.Decompress, leaveOpen: true);
-        try
-        {
-            return await SecretIn(unpacked, redactor, MostUnpacked, cancellationToken);
-        }
-        catch (InvalidDataException)
-        {
-            // It only began like one.
-            return null;
-        }
-    }
-
-    private static async Task<string?> SecretIn(Stream content, Redactor redactor, long most, CancellationToken cancellationToken)
-    {
         using var look = redactor.Look();
-        var buffer = new byte[ReadBytes];
-        for (long seen = 0; seen < most && await content.ReadAsync(buffer, cancellationToken) is var read and > 0; seen += read)
-        {
-            look.Push(buffer.AsSpan(0, read));
-            if (look.FoundValue is { } found)
-                return found;
-        }
-
-        return null;
+        look.Push(Encoding.UTF8.GetBytes(file.Name));
+        if (look.FoundValue is { } named)
+            return $"it holds the value of {named}";
+        using var content = new FileStream(file.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        return new SecretSearch(redactor, cancellationToken).FindProblem(content);
     }
 
     private static FileStream Open(LeftFile file) =>

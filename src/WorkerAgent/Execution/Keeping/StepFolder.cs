@@ -18,32 +18,20 @@ internal static class StepFolder
 {
     private const int MostLookedAt = 20_000;
 
-    /// <summary>The files that the names and patterns of <c>keep</c> mean, each once, in their order; or why one cannot be kept.</summary>
-    internal static ImmutableArray<LeftFile> Find(string folder, ImmutableArray<string> keep, out string? problem)
-    {
-        problem = null;
-        var found = new List<LeftFile>();
-        foreach (var pattern in keep)
-        {
-            var files = Match(folder, "", pattern.Split('/')).Where(f => found.TrueForAll(known => known.Name != f.Name)).ToList();
-            if (files.Count == 0 && !KeptFile.IsPattern(pattern) && found.TrueForAll(known => known.Name != pattern))
-                problem = $"the step left no plain file {pattern}, which it is to keep";
-            found.AddRange(files);
-            problem ??= ProblemOf(found);
-            if (problem is not null)
-                return [];
-        }
-
-        return [.. found];
-    }
+    /// <summary>The files that <c>keep</c> matches, each once, in the order of its patterns. Stops at one more than may be kept.</summary>
+    internal static ImmutableArray<LeftFile> Find(string folder, ImmutableArray<string> keep) =>
+    [
+        .. keep.SelectMany(pattern => Match(folder, "", KeptFile.SplitPattern(pattern), [])).DistinctBy(f => f.Name).Take(KeptFile.MaxFiles + 1),
+    ];
 
     /// <summary>Why files cannot be kept, whatever their size; null when they can.</summary>
-    internal static string? ProblemOf(List<LeftFile> files)
+    internal static string? ProblemOf(IReadOnlyCollection<LeftFile> files)
     {
         if (files.Count > KeptFile.MaxFiles)
             return $"more than {KeptFile.MaxFiles} files fit what the step is to keep: pack them into one";
-        return files.Exists(f => !KeptFile.IsName(f.Name))
-            ? $"a file that the step is to keep has a name of more than {KeptFile.MaxName} characters, or with signs that other machines do not take"
+        return files.FirstOrDefault(f => !KeptFile.IsName(f.Name)) is { } file
+            ? $"{JsonEncodedText.Encode(file.Name)} cannot be kept: a name has at most {KeptFile.MaxName} characters, and no backslashes or "
+                + "control characters. Rename the file"
             : null;
     }
 
@@ -67,10 +55,15 @@ internal static class StepFolder
         }
     }
 
-    private static IEnumerable<LeftFile> Match(string folder, string before, ReadOnlyMemory<string> parts)
+    /// <param name="visited">With several <c>**</c>, many ways lead to the same folder.</param>
+    private static IEnumerable<LeftFile> Match(string folder, string before, ReadOnlyMemory<string> parts, HashSet<(string, int)> visited)
     {
+        if (!visited.Add((before, parts.Length)))
+            yield break;
         var part = parts.Span[0];
-        var isLast = parts.Length == 1;
+        var (isLast, isDeep) = (parts.Length == 1, part == KeptFile.AnyDepth);
+        foreach (var file in isDeep ? Match(folder, before, parts[1..], visited) : [])
+            yield return file;
         foreach (var name in KeptFile.IsPattern(part) ? Names(folder, part) : [part])
         {
             var path = Path.Combine(folder, name);
@@ -78,7 +71,7 @@ internal static class StepFolder
                 yield return new LeftFile(before + name, path, size);
             if (isLast || FactsOf(path) is not { IsFolder: true })
                 continue;
-            foreach (var file in Match(path, $"{before}{name}/", parts[1..]))
+            foreach (var file in Match(path, $"{before}{name}/", isDeep ? parts : parts[1..], visited))
                 yield return file;
         }
     }
@@ -88,7 +81,7 @@ internal static class StepFolder
         try
         {
             var names = Directory.EnumerateFileSystemEntries(folder).Select(p => Path.GetFileName(p));
-            return [.. names.Where(n => KeptFile.Fits(pattern, n)).Order(StringComparer.Ordinal)];
+            return [.. names.Where(n => KeptFile.FitsPart(pattern, n)).Order(StringComparer.Ordinal)];
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

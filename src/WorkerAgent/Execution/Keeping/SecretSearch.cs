@@ -1,0 +1,139 @@
+using System.Buffers.Binary;
+using System.Formats.Tar;
+using System.IO.Compression;
+using Cavra.Actors.Redaction;
+
+namespace Cavra.Actors.WorkerAgent.Execution.Keeping;
+
+/// <summary>
+/// Searches one file for the values of a step's credentials, including inside ZIP, gzip and tar archives, which it recognizes by content. Nothing
+/// is unpacked to disk. An archive that cannot be searched completely is refused.
+/// </summary>
+internal sealed class SecretSearch(Redactor redactor, CancellationToken cancellationToken)
+{
+    private const int MaxDepth = 8;
+    private const int MaxEntries = 200_000;
+    private const int MaxRatio = 200;
+    private const long MinBudget = 1L << 30;
+
+    /// <summary>A ZIP file is read from its end, so a nested one is held in memory.</summary>
+    private const int MaxBuffered = 128 << 20;
+
+    private const int HeaderBytes = 512;
+    private const int TarMagicOffset = 257;
+    private const int ZipEndBytes = 22;
+
+    private long _budget;
+    private long _buffered;
+    private int _entries;
+    private string? _found;
+
+    /// <summary>Returns why the file must not be kept; null if it has no credential's value.</summary>
+    internal string? FindProblem(Stream file)
+    {
+        _budget = Math.Max(MinBudget, file.Length * MaxRatio);
+        try
+        {
+            var isZip = IsZip(file);
+            file.Position = 0;
+            Search(file, 0, opensArchives: !isZip);
+            if (isZip) SearchZip(file, 0);
+            return null;
+        }
+        catch (Exception error) when (error is InvalidDataException or EndOfStreamException or NotSupportedException or FormatException
+            or OverflowException or InvalidOperationException or ArgumentException)
+        {
+            return _found is not null
+                ? $"it holds the value of {_found}"
+                : $"the archive cannot be searched for the step's credentials ({redactor.Text(error.Message).TrimEnd('.')}). "
+                    + "Keep the unpacked files, or keep the archive in a step without credentials";
+        }
+    }
+
+    /// <summary>Also recognizes a ZIP file behind a prefix, such as an executable JAR, by its end record.</summary>
+    private static bool IsZip(Stream file)
+    {
+        var bytes = new byte[Math.Min(file.Length, ZipEndBytes + ushort.MaxValue)];
+        file.ReadExactly(bytes);
+        if (bytes.AsSpan().StartsWith("PK\x03\x04"u8)) return true;
+        if (IsGzip(bytes)) return false;
+        file.Position = file.Length - bytes.Length;
+        file.ReadExactly(bytes);
+        var end = bytes.AsSpan().LastIndexOf("PK\x05\x06"u8);
+        return end >= 0 && end + ZipEndBytes <= bytes.Length
+            && end + ZipEndBytes + BinaryPrimitives.ReadUInt16LittleEndian(bytes.AsSpan(end + ZipEndBytes - 2)) == bytes.Length;
+    }
+
+    private static bool IsGzip(ReadOnlySpan<byte> header) => header is [0x1f, 0x8b, 8, ..];
+
+    /// <returns>The number of bytes in the content.</returns>
+    private long Search(Stream content, int depth, bool opensArchives = true)
+    {
+        if (depth > MaxDepth) throw new InvalidDataException($"it is nested more than {MaxDepth} levels deep");
+        if (++_entries > MaxEntries) throw new InvalidDataException($"it has more than {MaxEntries} entries");
+        var buffer = new byte[HeaderBytes];
+        var header = buffer.AsMemory(0, content.ReadAtLeast(buffer, HeaderBytes, throwOnEndOfStream: false));
+        using var look = redactor.Look();
+        using var observed = new ObservedStream(header, content, bytes => Inspect(look, bytes));
+        if (opensArchives) SearchArchive(header.Span, observed, depth);
+        observed.CopyTo(Stream.Null);
+        return observed.Position;
+    }
+
+    private void SearchArchive(ReadOnlySpan<byte> header, Stream content, int depth)
+    {
+        if (IsGzip(header))
+        {
+            using var unpacked = new GZipStream(content, CompressionMode.Decompress, leaveOpen: true);
+            Search(unpacked, depth + 1);
+        }
+        else if (header.StartsWith("PK\x03\x04"u8))
+        {
+            SearchNestedZip(content, depth);
+        }
+        else if (header.Length == HeaderBytes && header[TarMagicOffset..].StartsWith("ustar"u8))
+        {
+            using var tar = new TarReader(content, leaveOpen: true);
+            while (tar.GetNextEntry() is { } entry)
+            {
+                if (entry.DataStream is { } data) Search(data, depth + 1);
+            }
+        }
+    }
+
+    private void SearchNestedZip(Stream content, int depth)
+    {
+        using var copy = new MemoryStream();
+        var buffer = new byte[16 * 1024];
+        while (content.Read(buffer) is var read and > 0)
+        {
+            _buffered += read;
+            if (_buffered > MaxBuffered) throw new InvalidDataException($"it contains a ZIP file of more than {MaxBuffered >> 20} MiB");
+            copy.Write(buffer, 0, read);
+        }
+
+        SearchZip(copy, depth);
+        _buffered -= copy.Length;
+    }
+
+    private void SearchZip(Stream content, int depth)
+    {
+        using var zip = new ZipArchive(content, ZipArchiveMode.Read, leaveOpen: true);
+        foreach (var entry in zip.Entries)
+        {
+            if (entry.IsEncrypted) throw new InvalidDataException("it has an encrypted entry");
+            using var data = entry.Open();
+            if (Search(data, depth + 1) != entry.Length) throw new InvalidDataException("it has a damaged entry");
+        }
+    }
+
+    private void Inspect(RedactionStream look, ReadOnlySpan<byte> bytes)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        look.Push(bytes);
+        _found ??= look.FoundValue;
+        if (_found is not null) throw new InvalidDataException("it contains a credential");
+        _budget -= bytes.Length;
+        if (_budget < 0) throw new InvalidDataException($"it unpacks to more than 1 GiB and more than {MaxRatio} times its size");
+    }
+}

@@ -1,0 +1,73 @@
+using System.Diagnostics;
+using Cavra.Actors.Policy;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.StepConnectors.Ssh;
+using Cavra.Actors.WorkerAgent.Execution.Keeping;
+
+namespace Cavra.Actors.WorkerAgent.Tests.Execution;
+
+/// <summary>The sandbox's search, the script for hosts and the matcher all agree with bash's globstar.</summary>
+public sealed class KeepPatternTests : IDisposable
+{
+    private static readonly string[] Files =
+    [
+        "a.log", ".b.log", "-c.log", "r/a.log", "r/x/a b.log", "r/x/y/ü 12:30.html", "r/x/r/[1]+.html", "r/.git/a.log", "s/it's.txt", "s/x/😀.txt",
+    ];
+
+    private static readonly string[] Parts = ["**", "*", "r", "x", ".*", "*.log", "a?log", "*.html", "a b.*", "[1]*", "it's*", "*:*"];
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("cavra-keep-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task Patterns_MatchWhatBashMatches()
+    {
+        foreach (var path in Files.Select(file => Path.Combine(_folder, file)))
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            await File.WriteAllTextAsync(path, "");
+        }
+
+        foreach (var pattern in Parts.SelectMany(part => new[] { part, $"**/{part}", $"{part}/**", $"r/**/{part}", $"**/{part}/**/*.html" }))
+        {
+            var word = string.Concat(pattern.Select(c => c is '*' or '?' or '/' or '.' ? $"{c}" : $"\\{c}"));
+            var oracle = $"shopt -s globstar; for f in {word}; do if [[ -f $f && /$f != */./* && /$f != */../* ]]; then echo \"$f\"; fi; done";
+            var expected = (await RunAsync("bash", oracle)).Distinct().ToList();
+
+            Files.Where(file => KeptFile.Fits(pattern, file)).ShouldBe(expected, ignoreOrder: true, pattern);
+            StepFolder.Find(_folder, [pattern]).Select(file => file.Name).ShouldBe(expected, ignoreOrder: true, pattern);
+            (await RunAsync("sh", BuildScript(pattern))).Select(line => line["0 ./".Length..]).Distinct()
+                .ShouldBe(expected, ignoreOrder: true, pattern);
+        }
+    }
+
+    private static string BuildScript(string pattern)
+    {
+        var step = new PlannedStep
+        {
+            Number = 1,
+            Name = "s",
+            Phase = StepPhase.Main,
+            Command = new StepCommand { Argv = ["true"] },
+            SandboxProfile = "dev-flex",
+            Digest = "",
+            Decision = new() { Verdict = Verdict.Allow, Reason = "", Revision = "" },
+            Keep = [pattern, "**/none"],
+        };
+        return KeepingCall.Of(step, null!, "").Command.Argv[0];
+    }
+
+    private async Task<string[]> RunAsync(string shell, string script)
+    {
+        var start = new ProcessStartInfo(shell, ["-c", script])
+        {
+            WorkingDirectory = _folder,
+            RedirectStandardOutput = true,
+            UseShellExecute = false,
+        };
+        using var process = Process.Start(start)!;
+        var output = await process.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(1));
+        return output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+    }
+}
