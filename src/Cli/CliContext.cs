@@ -17,6 +17,9 @@ internal sealed record CliContext
     /// <summary>Bytes given to the program, for what must not become text.</summary>
     internal Func<Stream> OpenInput { get; init; } = Console.OpenStandardInput;
 
+    /// <summary>Whether <see cref="OpenInput"/> is a pipe or a file.</summary>
+    internal Func<bool> HasPipedInput { get; init; } = () => false;
+
     /// <summary>Whether results go to a person's terminal: colours, live display, and control characters shown escaped.</summary>
     internal bool IsTerminal { get; init; }
 
@@ -57,6 +60,7 @@ internal sealed record CliContext
         Out = Console.Out,
         Error = Console.Error,
         In = Console.In,
+        HasPipedInput = Investigations.PipedInput.IsRedirected,
         IsTerminal = !Console.IsOutputRedirected && Environment.GetEnvironmentVariable("TERM") is not (null or "" or "dumb"),
         CanAsk = !Console.IsInputRedirected,
         Width = TerminalSize.Width(),

@@ -8,6 +8,9 @@ namespace Cavra.Actors.Cli.Investigations;
 internal sealed class CommandView(ApiCall call, WatchedRun run) : WatchView
 {
     private readonly OutputLines _output = new();
+    private bool _hasBinaryOutput;
+    private bool _isTruncated;
+    private bool _isMasked;
 
     internal override void Remark(string text) => call.Printer.Remark(text);
 
@@ -15,11 +18,12 @@ internal sealed class CommandView(ApiCall call, WatchedRun run) : WatchView
     {
         var payload = envelope.At("payload");
         var step = (int)(envelope.Number("step_number") ?? 0);
+        _isTruncated |= payload.IsTrue("truncated");
+        _isMasked |= payload.Items("redactions").Any();
         switch (envelope.Text("event"))
         {
             case "execution.step.output":
-                var (stream, host) = (payload.Text("chunk_type"), payload.Text("host"));
-                foreach (var line in _output.Add(step, stream, payload.Text("data"), host)) Write(step, stream, line, host);
+                ShowOutput(step, payload.Text("chunk_type"), payload.Text("data"), payload.Text("host"));
                 break;
             case "approval.requested":
                 Remark($"waits for {payload.Text("quorum")}: {ThisCommand.Name} approve {run.Id}");
@@ -41,12 +45,37 @@ internal sealed class CommandView(ApiCall call, WatchedRun run) : WatchView
         return Task.CompletedTask;
     }
 
+    /// <summary>Says how redirected output differs from what the command wrote.</summary>
+    /// <returns>Whether bytes were lost. Masked secrets are intended and do not count.</returns>
+    internal bool ReportDamage()
+    {
+        if (call.Context.IsTerminal) return false;
+        if (_hasBinaryOutput)
+        {
+            Remark("output_not_intact: the command wrote binary data, and only UTF-8 text is delivered unchanged. To get a file, run: "
+                + $"{ThisCommand.Name} do --hosts HOST -- base64 PATH | base64 -d > FILE");
+        }
+
+        if (_isTruncated)
+            Remark($"output_not_intact: the output exceeded the limit. To get a large file, use a runbook step with 'keep', then: {ThisCommand.Name} run files ID");
+        if (_isMasked) Remark("secrets in the output were masked");
+        return _hasBinaryOutput || _isTruncated;
+    }
+
+    private void ShowOutput(int step, string stream, string data, string host)
+    {
+        // The worker replaces NUL and invalid UTF-8 with this character.
+        _hasBinaryOutput |= stream == "stdout" && data.Contains('\uFFFD', StringComparison.Ordinal);
+        if (stream == "stdout" && !call.Context.IsTerminal && run.Step(step).Hosts.Count <= 1 && !run.Steps.Skip(1).Any()) call.Context.Out.Write(data);
+        else foreach (var line in _output.Add(step, stream, data, host)) Write(step, stream, line, host);
+    }
+
     private void Write(int step, string stream, string line, string host)
     {
         // Of one host everybody knows whose words these are.
         var hosts = run.Step(step).Hosts;
         var text = hosts.Count > 1 ? $"{host.PadRight(run.Step(step).LongestHost)}  {line}" : line;
-        var to = stream == "stderr" ? call.Context.Error : call.Context.Out;
+        var to = stream == "stdout" ? call.Context.Out : call.Context.Error;
         // As it was written for a file or pipe, harmless for a terminal.
         to.WriteLine(call.Context.IsTerminal ? SafeText.Block(text) : text);
     }

@@ -30,6 +30,7 @@ internal sealed class DoCommand
     private readonly Option<string?> _use = new("--use") { Description = "A stored runbook, in place of a command.", HelpName = "RUNBOOK" };
     private readonly Option<string[]> _input = new("--input", "-i") { Description = "An input of it, NAME=VALUE; repeat for more.", HelpName = "NAME=VALUE" };
     private readonly Option<string?> _comment = new("--comment") { Description = "Say something, in place of a command.", HelpName = "TEXT" };
+    private readonly Option<bool> _noStdin = new("--no-stdin", "-n") { Description = "Do not read standard input or send it to the command." };
 
     internal static Command Create(CliContext context)
     {
@@ -37,7 +38,7 @@ internal sealed class DoCommand
         var command = new Command("do", "Run a command in an investigation. It exits as the command does.")
         {
             own._command, own._ticket, own._run, own._hosts, own._become, own._timeout, own._rollback, own._noRollback, own._reason, own._use,
-            own._input, own._comment,
+            own._input, own._comment, own._noStdin,
         };
         command.Validators.Add(result =>
         {
@@ -60,24 +61,37 @@ internal sealed class DoCommand
         }
 
         var inputs = await RunInputs.Read(call, call.Value(_use), call.Value(_input) ?? []);
-        var session = await call.Api.PostAsync(place + "/commands", json => Write(json, call, inputs), RunStart.NewKey(), call.Stop);
-        return await Follow(call, session);
+        // One argument is what a person typed in quotes; several are the words of a command.
+        var command = call.Value(_command) switch
+        {
+            null or [] => null,
+            [var typed] => typed,
+            var several => string.Join(' ', several.Select(ShellQuoting.Quote)),
+        };
+        var stdin = call.Value(_noStdin) || (command is not null && !CommandInput.MayRead(command)) ? null : PipedInput.Open(call.Context);
+        var piped = stdin is null ? [] : await stdin.ReadAsync(call.Stop);
+        if (piped is null)
+        {
+            call.Printer.Remark("standard input is idle, so the command gets none; add --no-stdin to skip this wait");
+        }
+        else if (piped.Length > 0)
+        {
+            command = CommandInput.Attach(command ?? throw CommandInput.Refuse("the steps of a runbook do not read it"), piped);
+            call.Printer.Remark($"sending {piped.Length} bytes of standard input as part of the command; everyone who sees the run can read them");
+        }
+
+        var session = await call.Api.PostAsync(place + "/commands", json => Write(json, call, command, inputs), RunStart.NewKey(), call.Stop);
+        return await Follow(call, session, piped is null ? stdin : null);
     }
 
-    private void Write(Utf8JsonWriter json, ApiCall call, IReadOnlyList<(string Name, JsonElement Value)> inputs)
+    private void Write(Utf8JsonWriter json, ApiCall call, string? command, IReadOnlyList<(string Name, JsonElement Value)> inputs)
     {
         void Optional(string name, string? value)
         {
             if (value is not null) json.WriteString(name, value);
         }
 
-        // One argument is what a person typed in quotes; several are the words of a command.
-        Optional("command", call.Value(_command) switch
-        {
-            [] => null,
-            [var typed] => typed,
-            var words => string.Join(' ', words.Select(ShellQuoting.Quote)),
-        });
+        Optional("command", command);
         Optional("runbook_id", call.Value(_use));
         Optional("become", call.Value(_become));
         Optional("timeout", call.Value(_timeout));
@@ -102,13 +116,19 @@ internal sealed class DoCommand
         json.WriteEndObject();
     }
 
-    private static async Task<int> Follow(ApiCall call, JsonElement session)
+    /// <param name="idle">Standard input that was idle when the run started; null if it was read to its end or not at all.</param>
+    private static async Task<int> Follow(ApiCall call, JsonElement session, PipedInput? idle)
     {
         var watched = new WatchedRun(session, 0);
         await using WatchView view = call.Printer.Json ? new JsonLinesView(call) : new CommandView(call, watched);
+        var isInputDropped = false;
         try
         {
-            await new RunWatcher(call, watched, view, leaveWhenPaused: true).FollowAsync();
+            var following = new RunWatcher(call, watched, view, leaveWhenPaused: true).FollowAsync();
+            if (idle is not null) await Task.WhenAny(following, idle.Arrival);
+            isInputDropped = idle?.Arrival is { IsCompletedSuccessfully: true } arrival && await arrival > 0;
+            if (isInputDropped) await CancelForLateInputAsync(call, watched);
+            await following;
         }
         catch (OperationCanceledException) when (call.Stop.IsCancellationRequested)
         {
@@ -117,8 +137,26 @@ internal sealed class DoCommand
         }
 
         await view.CloseAsync();
+        var isOutputDamaged = view is CommandView printed && printed.ReportDamage();
         if (watched.Steps.Select(s => s.ExitCode).FirstOrDefault(c => c is > 0) is { } code) return code;
         if (watched.State != "completed") call.Printer.Remark(watched.Verdict());
-        return ExitCodes.Mirror(watched.State);
+        return isInputDropped || (isOutputDamaged && watched.State == "completed") ? ExitCodes.Failed : ExitCodes.Mirror(watched.State);
+    }
+
+    /// <summary>Cancels a run that has not begun. A running command is left to finish, because killing it could do more harm.</summary>
+    private static async Task CancelForLateInputAsync(ApiCall call, WatchedRun watched)
+    {
+        call.Printer.Remark($"stdin_not_delivered: standard input arrived after run {watched.Id} was submitted without it. "
+            + $"Save the input to a file first, then use: {ThisCommand.Name} do ... < FILE");
+        if (watched.HasEnded || watched.State is "executing" or "rollback") return;
+        try
+        {
+            await call.Api.PostAsync(
+                RunCommands.Path(watched.Id, "/cancel"), json => json.WriteString("reason", "its standard input arrived too late"), RunStart.NewKey(), call.Stop);
+        }
+        catch (CliFailureException error)
+        {
+            call.Printer.Remark($"run {watched.Id} could not be cancelled: {error.Message}");
+        }
     }
 }

@@ -1,4 +1,5 @@
 using Cavra.Actors.Commands;
+using Cavra.Actors.Inputs;
 using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -23,12 +24,40 @@ public static class AdHocRunbook
             return Refuse("command", $"{gap} stands for a value: write that. A redirection has a blank behind its sign.", out refusal);
         var loaded = RunbookLoader.Load(Document(command), RunbookFormat.Json);
         if (loaded.Runbook is { } runbook)
-            return runbook with { RunbookId = AdHocCommand.RunbookId };
+            return runbook with { RunbookId = AdHocCommand.RunbookId, Steps = [.. runbook.Steps.Zip(command.All(), RestoreForeignTemplates)] };
         var errors = loaded.Problems
             .GroupBy(p => FieldOf(p.Path))
             .ToImmutableSortedDictionary(g => g.Key, g => g.Select(p => p.Message).Distinct().ToImmutableArray(), StringComparer.Ordinal);
         refusal = Refusal.Of("validation_failed", string.Join(" ", errors.SelectMany(e => e.Value.Select(m => $"{e.Key}: {m}")))) with { Errors = errors };
         return null;
+    }
+
+    /// <summary>
+    /// A typed command has no inputs, so templates of other tools, such as Docker's <c>{{json .Config}}</c>, are text. A dot after their braces hides
+    /// them from the runbook rules, which would take them for misspelled inputs.
+    /// </summary>
+    private static string HideForeignTemplates(string text)
+    {
+        var hidden = new StringBuilder();
+        foreach (var part in InputTemplate.Parse(text))
+        {
+            hidden.Append(part switch
+            {
+                TemplatePart.Unknown foreign => foreign.Text.Replace("{{", "{{.", StringComparison.Ordinal),
+                TemplatePart.Input input => text.Substring(input.Index, input.Length),
+                _ => ((TemplatePart.Literal)part).Text,
+            });
+        }
+
+        return hidden.ToString();
+    }
+
+    private static RunbookStep RestoreForeignTemplates(RunbookStep step, AdHocCommand typed)
+    {
+        if (InputTemplate.HasTemplate(typed.Text)) step = step with { Command = CommandOf(typed.Text) };
+        return typed.Rollback is { } rollback && InputTemplate.HasTemplate(rollback)
+            ? step with { Rollback = step.Rollback! with { Command = CommandOf(rollback) } }
+            : step;
     }
 
     /// <summary>The request's field for a place of the runbook: <c>steps[2].rollback</c> is <c>then[1].rollback</c>.</summary>
@@ -69,7 +98,7 @@ public static class AdHocRunbook
     public static string NameOf(string text)
     {
         var line = string.Join("; ", text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
-            .Replace("{{", "{ {", StringComparison.Ordinal).Replace('\t', ' ');
+            .Replace("{{", "{ {", StringComparison.Ordinal).Replace("{{", "{ {", StringComparison.Ordinal).Replace('\t', ' ');
         return line.Length <= MaxName ? line : line[..(MaxName - 4)] + " ...";
     }
 
@@ -124,7 +153,7 @@ public static class AdHocRunbook
 
     private static void Write(Utf8JsonWriter json, string text)
     {
-        var (words, script) = Typed(text);
+        var (words, script) = Typed(HideForeignTemplates(text));
         if (words is null)
         {
             json.WriteString("command", script);

@@ -178,7 +178,8 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
             foreach (var part in InputTemplate.Parse(texts[i]))
             {
                 if (part is TemplatePart.Unknown unknown)
-                    Add(at, $"{ShapeChecker.Shown(unknown.Text)} is not a template: write {{{{inputs.name}}}} or {{{{steps.id.name}}}}.");
+                    Add(at, $"{ShapeChecker.Shown(unknown.Text)} is not a template: write {{{{inputs.name}}}} or {{{{steps.id.name}}}}. "
+                        + "For a Go template, write {{(json .Config)}} or {{- end}}.");
                 else if (part is TemplatePart.Input found && StepTemplates.IsOfStep(found.Name))
                     CheckFound(path, at, found.Name);
                 else if (part is TemplatePart.Input decided && _decided.TryGetValue(decided.Name, out var needs))

@@ -50,12 +50,16 @@ internal sealed class CliRun : IDisposable
         return path;
     }
 
+    /// <summary>Standard input as a pipe; null for none.</summary>
+    internal Stream? Pipe { get; init; }
+
     internal CliContext Context() => new()
     {
         Out = TextWriter.Synchronized(_out),
         Error = TextWriter.Synchronized(_error),
         In = new StringReader(Input),
-        OpenInput = () => new MemoryStream(System.Text.Encoding.UTF8.GetBytes(Input)),
+        OpenInput = () => Pipe ?? new MemoryStream(System.Text.Encoding.UTF8.GetBytes(Input)),
+        HasPipedInput = () => Pipe is not null,
         IsTerminal = IsTerminal,
         Height = Height,
         CanAsk = CanAsk,

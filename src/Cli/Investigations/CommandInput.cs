@@ -1,0 +1,78 @@
+using System.Collections.Frozen;
+using System.Text.RegularExpressions;
+using System.Text.Unicode;
+using Cavra.Actors.Commands;
+using Cavra.Actors.Redaction;
+using Cavra.Actors.Runbooks;
+
+namespace Cavra.Actors.Cli.Investigations;
+
+/// <summary>Writes piped input into the text of a command, where policy evaluates it, approvers see it and the digest covers it.</summary>
+internal static partial class CommandInput
+{
+    private const string Delimiter = "CAVRA_STDIN";
+
+    /// <summary>Programs that never read standard input.</summary>
+    private static readonly FrozenSet<string> NonReaders = FrozenSet.Create(
+        StringComparer.Ordinal,
+        "df", "dmesg", "echo", "false", "free", "hostname", "id", "journalctl", "ls", "lsblk", "lsof", "mkdir", "netstat", "nproc", "pgrep", "ping",
+        "printf", "ps", "pwd", "sleep", "stat", "systemctl", "test", "touch", "true", "uname", "uptime", "vmstat", "w", "which", "who", "whoami");
+
+    /// <summary>Programs that read standard input only if no operand names a file.</summary>
+    private static readonly FrozenSet<string> FileReaders = FrozenSet.Create(
+        StringComparer.Ordinal, "base64", "cat", "du", "head", "md5sum", "sha256sum", "tail", "wc", "zcat");
+
+    /// <summary>
+    /// Whether the command might read standard input. If it cannot, the input is left alone: it belongs to the caller, such as a
+    /// <c>while read</c> loop.
+    /// </summary>
+    internal static bool MayRead(string command) => command.AsSpan().ContainsAny("`(<")
+        || !Separator().Split(command).Where(list => !string.IsNullOrWhiteSpace(list)).All(list => IgnoresInput(list.Split('|')[0]));
+
+    /// <summary>The command with <paramref name="input"/> as its standard input, byte for byte.</summary>
+    internal static string Attach(string command, byte[] input)
+    {
+        var text = Utf8.IsValid(input) ? Encoding.UTF8.GetString(input) : null;
+        if (text is null || text.Any(c => char.IsControl(c) && c is not ('\n' or '\t' or '\r'))) throw Refuse("it is not text");
+        if (WrittenSecret.Find(text).FirstOrDefault() is { } secret)
+            throw Refuse($"line {secret.Line} contains a secret, which everyone who sees the run could read", "Use a runbook with a credential");
+        if (command.StartsWith("#!", StringComparison.Ordinal)) throw Refuse("a script that starts with #! cannot take input");
+
+        var target = PlainCommand.Of(command) is null ? $"{{\n{command.Trim()}\n}}" : command.Trim();
+        var attached = text.EndsWith('\n') && !NeedsEscape().IsMatch(text)
+            ? $"{target} <<'{Delimiter}'\n{text}{Delimiter}"
+            : $"printf '%b' '{Escape(text)}' | {target}";
+        return attached.Length <= AdHocCommand.MaxText ? attached : throw Refuse($"with it the command is longer than {AdHocCommand.MaxText} characters");
+    }
+
+    /// <summary>The error for input that cannot be delivered.</summary>
+    internal static CliFailureException Refuse(string reason, string fix = "Pass it to a runbook as a file input (--input NAME=@FILE)") => new(
+        $"stdin_not_delivered: standard input cannot be sent because {reason}. Nothing was run. {fix}, or add --no-stdin to run without it.",
+        ExitCodes.Usage);
+
+    private static bool IgnoresInput(string command)
+    {
+        if (PlainCommand.Of(command) is not [var path, ..] words) return false;
+        if (words.Any(word => word == "-" || word.EndsWith("=-", StringComparison.Ordinal) || InputDevice().IsMatch(word))) return false;
+        var program = Path.GetFileName(path);
+        return NonReaders.Contains(program) || (FileReaders.Contains(program) && words.Skip(1).Any(word => word.StartsWith('/')));
+    }
+
+    /// <summary>Escapes for <c>printf '%b'</c> inside single quotes.</summary>
+    private static string Escape(string text) => NeedsEscape()
+        .Replace(text.Replace(@"\", @"\\", StringComparison.Ordinal), match => EscapeBytes(match.Value))
+        .Replace("'", EscapeBytes("'"), StringComparison.Ordinal);
+
+    private static string EscapeBytes(string text) =>
+        text == "\r" ? @"\r" : string.Concat(Encoding.UTF8.GetBytes(text).Select(b => @"\0" + Convert.ToString(b, 8).PadLeft(3, '0')));
+
+    /// <summary>Invisible characters, and the first character of text that would be read as a placeholder, a template or a reserved name.</summary>
+    [GeneratedRegex(@"[\r\p{Cf}\p{Co}\p{Zl}\p{Zp}]|<(?=[A-Za-z][A-Za-z0-9_-]*>)|\{(?=\{ *[A-Za-z_])|C(?=AVRA_STDIN)|c(?=avra_input_)", RegexOptions.None, 1000)]
+    private static partial Regex NeedsEscape();
+
+    [GeneratedRegex(@"[;&\n]|\|\|", RegexOptions.None, 1000)]
+    private static partial Regex Separator();
+
+    [GeneratedRegex("/dev/stdin|/fd/0", RegexOptions.None, 1000)]
+    private static partial Regex InputDevice();
+}

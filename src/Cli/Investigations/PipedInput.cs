@@ -1,0 +1,101 @@
+namespace Cavra.Actors.Cli.Investigations;
+
+/// <summary>
+/// Reads what is piped into <c>cavra do</c>. Cron jobs, CI runners and scripts often pass on a pipe that nobody writes to, so the wait for the first
+/// byte is short, and the caller watches <see cref="Arrival"/> for input that comes later.
+/// </summary>
+internal sealed class PipedInput
+{
+    /// <summary>The input becomes part of the command's text, which has its own limit.</summary>
+    internal const int MaxBytes = 24 * 1024;
+
+    private const int CloseOnExec = 0x80000;
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ProducerTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(60);
+
+    private readonly CliContext _context;
+    private readonly Stream _stream;
+    private readonly byte[] _buffer = new byte[MaxBytes + 1];
+
+    private PipedInput(CliContext context)
+    {
+        (_context, _stream) = (context, context.OpenInput());
+        Arrival = Task.Run(async () => await _stream.ReadAsync(_buffer));
+    }
+
+    /// <summary>Completes with the length of the first read; 0 if the input is empty.</summary>
+    internal Task<int> Arrival { get; }
+
+    /// <summary>Starts to read; null if standard input is a terminal or closed.</summary>
+    internal static PipedInput? Open(CliContext context) => context.HasPipedInput() ? new(context) : null;
+
+    /// <summary>Whether this process inherited a standard input that is not a terminal.</summary>
+    internal static bool IsRedirected()
+    {
+        if (!Console.IsInputRedirected) return false;
+        const string Info = "/proc/self/fdinfo/0";
+        if (!OperatingSystem.IsLinux() || !File.Exists(Info)) return !OperatingSystem.IsLinux();
+        // If standard input was closed, the runtime has reused its descriptor for a file of its own.
+        var flags = File.ReadLines(Info).FirstOrDefault(line => line.StartsWith("flags:", StringComparison.Ordinal));
+        return flags is null || (Convert.ToInt32(flags["flags:".Length..].Trim(), 8) & CloseOnExec) == 0;
+    }
+
+    /// <summary>All of the input; null if nothing arrived in time and the pipe is still open.</summary>
+    internal async Task<byte[]?> ReadAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            var hasArrived = await WaitAsync(IdleTimeout, cancellationToken)
+                || (HasProducer() && await WaitAsync(ProducerTimeout, cancellationToken));
+            if (!hasArrived) return null;
+            var length = await Arrival;
+            if (length > 0)
+            {
+                var rest = _buffer.AsMemory(length);
+                length += await _stream.ReadAtLeastAsync(rest, rest.Length, throwOnEndOfStream: false, cancellationToken)
+                    .AsTask().WaitAsync(EndTimeout, _context.Time, cancellationToken);
+            }
+
+            return length <= MaxBytes ? _buffer[..length] : throw CommandInput.Refuse($"it is larger than {MaxBytes / 1024} KiB");
+        }
+        catch (TimeoutException)
+        {
+            throw CommandInput.Refuse($"it did not end within {EndTimeout.TotalSeconds:0} s");
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // nohup replaces standard input with a descriptor that cannot be read.
+            if (Arrival.IsFaulted) return [];
+            throw CommandInput.Refuse($"it cannot be read ({error.Message})");
+        }
+    }
+
+    /// <summary>Whether a running program has this pipe as its standard output, as the left side of a shell pipeline does.</summary>
+    private static bool HasProducer()
+    {
+        if (!OperatingSystem.IsLinux()) return true;
+        var pipe = ReadLink("/proc/self/fd/0");
+        return pipe?.StartsWith("pipe:", StringComparison.Ordinal) == true
+            && Directory.EnumerateDirectories("/proc").Any(process => ReadLink(process + "/fd/1") == pipe);
+    }
+
+    private static string? ReadLink(string path)
+    {
+        try
+        {
+            return new FileInfo(path).LinkTarget;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<bool> WaitAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        await Task.WhenAny(Arrival, Task.Delay(timeout, _context.Time, cancellationToken));
+        cancellationToken.ThrowIfCancellationRequested();
+        return Arrival.IsCompleted;
+    }
+}

@@ -1,0 +1,127 @@
+using System.Diagnostics;
+using System.IO.Pipelines;
+using Cavra.Actors.Cli.Investigations;
+using Cavra.Actors.Cli.Tests.StandIn;
+using Cavra.Actors.Runbooks;
+
+namespace Cavra.Actors.Cli.Tests.Investigations;
+
+/// <summary><c>cavra do</c> delivers input and output intact, or says that it cannot.</summary>
+public sealed class DoStreamsTests
+{
+    private const string Commands = "/api/v1/executions/3/commands";
+
+    [Theory]
+    [InlineData("workers 8\n")]
+    [InlineData("no final newline")]
+    [InlineData("\n\n  $HOME `id` $(id) \\n \\\n'quoted' \"twice\" %s\t\n\n")]
+    [InlineData("\uFEFFdos\r\nlines \\c \\0101 it's %s\r\n")]
+    [InlineData("CAVRA_STDIN\necho escaped\n")]
+    [InlineData("<html>{{inputs.x}} {{{ json . }}} cavra_input_x grüße 😀</html>\n")]
+    public async Task Input_AttachedToACommand_ReachesItUnchangedThroughARealShell(string input)
+    {
+        foreach (var command in new[] { "cat", "true; cat | cat # all of it" })
+        {
+            var runbook = AdHocRunbook.Read(new(CommandInput.Attach(command, Encoding.UTF8.GetBytes(input))), out var refusal);
+            refusal.ShouldBeNull();
+            using var shell = Process.Start(
+                new ProcessStartInfo("/bin/sh", ["-c", runbook!.Steps[0].Command.Argv[0]]) { RedirectStandardOutput = true, UseShellExecute = false })!;
+            using var received = new MemoryStream();
+
+            await shell.StandardOutput.BaseStream.CopyToAsync(received).WaitAsync(TimeSpan.FromSeconds(60));
+
+            received.ToArray().ShouldBe(Encoding.UTF8.GetBytes(input));
+        }
+    }
+
+    [Theory]
+    [InlineData("docker inspect -f '{{json .Config}}' web")]
+    [InlineData("echo '{{range .Items}}{{ index . 0 }}{{end}} {{{a {{b' | cat")]
+    public void GoTemplate_InATypedCommandOrRollback_IsText(string text)
+    {
+        var runbook = AdHocRunbook.Read(new(text) { Rollback = text }, out var refusal);
+
+        refusal.ShouldBeNull();
+        var (words, script) = AdHocRunbook.Typed(text);
+        runbook!.Steps[0].Command.Argv.ShouldBe(words ?? [script]);
+        runbook.Steps[0].Rollback!.Command.ShouldBe(runbook.Steps[0].Command);
+    }
+
+    [Theory]
+    [InlineData("uptime", false)]
+    [InlineData("df -h | sort; tail -n 5 /var/log/app.log", false)]
+    [InlineData("tee /etc/app.conf", true)]
+    [InlineData("cat /etc/hosts -", true)]
+    [InlineData("cat /dev/stdin", true)]
+    [InlineData("uptime && cat", true)]
+    [InlineData("echo \"$(cat)\"", true)]
+    public void Command_ThatCannotReadInput_LeavesItToTheCaller(string command, bool mayRead) => CommandInput.MayRead(command).ShouldBe(mayRead);
+
+    [Fact]
+    public async Task PipedText_IsSentAsPartOfTheCommand()
+    {
+        await using var api = await StartApiAsync("");
+        using var cli = new CliRun(api) { Pipe = new MemoryStream("workers 8\n"u8.ToArray()) };
+
+        (await cli.RunAsync("do", "--run", "3", "--", "tee", "app.conf")).ShouldBe(0, cli.Error);
+
+        ReadSentCommand(api).ShouldBe("tee app.conf <<'CAVRA_STDIN'\nworkers 8\nCAVRA_STDIN");
+    }
+
+    [Theory]
+    [InlineData("a\0b", 1, "not text")]
+    [InlineData("line\n", PipedInput.MaxBytes, "larger than 24 KiB")]
+    public async Task UndeliverableInput_IsRefusedBeforeAnythingRuns(string text, int times, string reason)
+    {
+        await using var api = await StartApiAsync("");
+        using var cli = new CliRun(api) { Pipe = new MemoryStream(Encoding.UTF8.GetBytes(string.Concat(Enumerable.Repeat(text, times)))) };
+
+        (await cli.RunAsync("do", "--run", "3", "--", "tee", "app.conf")).ShouldBe(ExitCodes.Usage);
+
+        cli.Error.ShouldContain(reason);
+        api.Requests.ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task EmptyOrIdleInput_RunsTheCommandAsTyped(bool isIdle)
+    {
+        await using var api = await StartApiAsync("");
+        using var cli = new CliRun(api) { Pipe = isIdle ? new Pipe().Reader.AsStream() : new MemoryStream() };
+
+        (await cli.RunAsync("do", "--run", "3", "--", "sort")).ShouldBe(0, cli.Error);
+
+        ReadSentCommand(api).ShouldBe("sort");
+    }
+
+    [Theory]
+    [InlineData("a\r\nb\rc", 0)]
+    [InlineData("\u001f\uFFFD\u0008", ExitCodes.Failed)]
+    public async Task RedirectedOutput_IsUnchanged_OrTheCommandFails(string output, int exitCode)
+    {
+        await using var api = await StartApiAsync(output);
+        using var cli = new CliRun(api);
+
+        (await cli.RunAsync("do", "--run", "3", "--", "cat", "/file")).ShouldBe(exitCode, cli.Error);
+
+        cli.Out.ShouldBe(output);
+        cli.Error.Contains("base64 -d", StringComparison.Ordinal).ShouldBe(exitCode != 0);
+    }
+
+    private static string? ReadSentCommand(StandInApi api)
+    {
+        using var body = JsonDocument.Parse(api.Single("POST", Commands).Body);
+        return body.RootElement.GetProperty("command").GetString();
+    }
+
+    private static async Task<StandInApi> StartApiAsync(string output) => (await StandInApi.StartAsync())
+        .On("POST " + Commands, """{"session_id":7,"state":"queued","last_event_seq":1,"steps":[{"step_number":1,"state":"pending"}]}""", 201)
+        .OnEvents(async connection =>
+        {
+            await connection.SendAsync(Samples.Event(1, "session.queued", """{"from":null,"to":"queued"}"""));
+            await connection.SendAsync(Samples.Output(2, 1, output));
+            await connection.SendAsync(Samples.Event(3, "session.completed", """{"from":"executing","to":"completed"}"""));
+            await connection.CloseAsync(1000);
+        });
+}
