@@ -118,7 +118,7 @@ internal sealed class ExecutionRoutes(
         Command("answer", SessionCommands.AnswerStep, new("Answer the question of a manual step, or say that it could not be done")
         {
             BodyExample = """{"step_number":3,"answer":"yes","values":{"host":"web-2"}}""",
-            Codes = ["no_question", "no_such_step", "not_eligible", "answer_invalid", "already_ended"],
+            Codes = ["no_question", "no_such_step", "not_eligible", "answer_invalid", "self_approval", "already_ended"],
         }).WithMetadata(Access.Answer);
         Command("pause", SessionCommands.Pause, WithReason("Stop before the next step, and between hosts")).WithMetadata(Access.Operator);
         Command("cancel", SessionCommands.Cancel, WithReason("End now; the running process tree is killed")).WithMetadata(Access.Operator);

@@ -37,6 +37,7 @@ internal sealed class SessionCommands(IGrainFactory grains, OwnSession own, Idem
     {
         Actor = actor,
         StepNumber = body.Integer("step_number", "The step that asks", int.MinValue, int.MaxValue, required: true) ?? 0,
+        QuestionId = body.Integer("question_id", "The run's question_id; the answer is refused if another question is open", 1, int.MaxValue),
         Answer = body.Text("answer", "One of its answers; may be absent where there is only one", 100),
         Values = Values(body),
         CouldNot = body.Text("could_not", "Why it could not be done", MaxReason),

@@ -22,7 +22,7 @@ internal static class OpenQuestions
             if (RunAnswer.OpenQuestion(session) is not { } step) continue;
             var id = session.Text("session_id");
             lines.Add($"run {id} asks a question at step {step.Text("step_number")} {step.Text("name")}: {ThisCommand.Name} run show {id}, "
-                + $"then {ThisCommand.Name} run answer {id}");
+                + $"then {RunAnswer.FormatCommand(session, step)}");
         }
 
         if (asking.Count > Most) lines.Add($"others may ask too: {ThisCommand.Name} run list --state paused");

@@ -88,7 +88,7 @@ internal static class HostCommands
             new Column("RUN", "session_id"),
             new Column("TICKET", "ticket_id"),
             new Column("STEP", "step_name"),
-            new Column("STATE", "state"),
+            new Column("STATE", Runs.HostResult.FormatState),
             new Column("EXIT", "exit_code"),
             new Column("BY", "requested_by"),
             new Column("DETAIL", "detail"));

@@ -12,11 +12,12 @@ internal static class RunAnswer
     {
         var id = RunCommands.Id();
         var answer = new Option<string?>("--answer", "-a") { Description = "One of the answers; may be absent where there is only one.", HelpName = "TEXT" };
-        var step = new Option<int?>("--step", "-s") { Description = "The step that asks; found when not given.", HelpName = "N" };
+        var step = new Option<int?>("--step", "-s") { Description = "The step that asks. Default: whichever step asks now.", HelpName = "N" };
+        var question = new Option<long?>("--question") { Description = "Refuse the answer unless this question is the open one.", HelpName = "ID" };
         var value = new Option<string[]>("--value") { Description = "What the question wants to know; repeat for more.", HelpName = "NAME=VALUE" };
         var couldNot = new Option<string?>("--could-not") { Description = "It could not be done, and why.", HelpName = "TEXT" };
         var notes = new Option<string?>("--notes") { Description = "What else there is to say.", HelpName = "TEXT" };
-        var command = new Command("answer", "Answer the question of a manual step.") { id, answer, step, value, couldNot, notes };
+        var command = new Command("answer", "Answer the question of a manual step.") { id, answer, step, question, value, couldNot, notes };
         return command.Acting(context, "operator", async call =>
         {
             var values = (call.Value(value) ?? []).Select(Pair).ToList();
@@ -26,6 +27,7 @@ internal static class RunAnswer
                 json =>
                 {
                     json.WriteNumber("step_number", number);
+                    if (call.Value(question) is { } asked) json.WriteNumber("question_id", asked);
                     if (call.Value(answer) is { } given) json.WriteString("answer", given);
                     if (call.Value(couldNot) is { } why) json.WriteString("could_not", why);
                     if (call.Value(notes) is { } said) json.WriteString("notes", said);
@@ -51,13 +53,18 @@ internal static class RunAnswer
             printer.Line($"  {value.Text("name")}{(value.IsTrue("required") ? " (required)" : "")}: {value.Text("description")}");
         var answers = ask.Items("answers").Select(JsonRead.Shown).ToList();
         var values = string.Concat(ask.Items("values").Select(v => $" --value {v.Text("name")}=..."));
-        var command = $"{ThisCommand.Name} run answer {session.Text("session_id")}";
+        var command = FormatCommand(session, step);
         printer.Line("answer with one of:");
         foreach (var answer in answers.DefaultIfEmpty())
             printer.Line($"  {command}{(answer is null ? "" : $" --answer {ShellQuoting.Quote(answer)}")}{values}");
         printer.Line($"  {command} --could-not REASON");
         return true;
     }
+
+    /// <summary>The command that answers the open question of <paramref name="step"/>, and no later question.</summary>
+    internal static string FormatCommand(JsonElement session, JsonElement step) =>
+        $"{ThisCommand.Name} run answer {session.Text("session_id")} --step {step.Text("step_number")}"
+        + (session.Text("question_id") is { Length: > 0 } question ? $" --question {question}" : "");
 
     private static bool IsUndone(JsonElement step) => step.Text("rollback.state") == "pending";
 

@@ -65,7 +65,7 @@ internal static class RunShow
         foreach (var step in session.Items("steps").Where(s => s.Text("rollback.state") == "failed"))
             printer.Line($"step {step.Text("step_number")} was not undone: its rollback {Failure(step.At("rollback"))}");
         var isLong = session.Items("steps").Skip(StepSheet.MostShown).Any();
-        foreach (var step in session.Items("steps").Where(s => isLong ? s.Items("hosts").Any(h => h.Text("state") == "failed") : SaysMoreByHost(s)))
+        foreach (var step in session.Items("steps").Where(s => isLong ? s.Items("hosts").Any(HostResult.HasFailed) : SaysMoreByHost(s)))
             Hosts(printer, step);
         foreach (var approval in session.Items("approvals")) Approval(printer, session, approval);
         if (!RunAnswer.Print(printer, session))
@@ -108,7 +108,7 @@ internal static class RunShow
     /// <summary>Whether only a person can make the run go on.</summary>
     internal static bool AwaitsPeople(JsonElement session) => session.Text("state") is "waiting_for_approval" or "paused";
 
-    /// <summary>The state of a run, a step or a host, with the reason.</summary>
+    /// <summary>The state of a run or a step, with the reason.</summary>
     private static string State(JsonElement of) => of.Text("reason") is { Length: > 0 } reason ? $"{of.Text("state")} ({reason})" : of.Text("state");
 
     private static string Failure(JsonElement rollback) => rollback.Text("outcome") == "unknown"
@@ -122,7 +122,7 @@ internal static class RunShow
     private static void Hosts(Printer printer, JsonElement step)
     {
         var isLong = step.Items("hosts").Skip(MostHosts).Any();
-        var hosts = step.Items("hosts").ToLookup(h => !isLong || h.Text("state") is "failed" or "running" || h.Text("detail").Length > 0);
+        var hosts = step.Items("hosts").ToLookup(h => !isLong || HostResult.HasFailed(h) || h.Text("state") == "running" || h.Text("detail").Length > 0);
         var rest = hosts[false].CountBy(h => h.Text("state")).Select(s => $"{s.Value} {s.Key.Replace('_', ' ')}").ToList();
         printer.Line($"--- step {step.Text("step_number")} by host{(rest.Count == 0 ? "" : $": {string.Join(", ", rest)}; -o json names them")}");
         if (!hosts[true].Any()) return;
@@ -130,7 +130,7 @@ internal static class RunShow
             hosts[true],
             "no hosts",
             new Column("HOST", "host"),
-            new Column("STATE", State),
+            new Column("STATE", h => HostResult.FormatState(h) + (h.Text("reason") is { Length: > 0 } reason ? $" ({reason})" : "")),
             new Column("EXIT", "exit_code"),
             new Column("MS", "execution_ms"),
             new Column("DETAIL", "detail"));

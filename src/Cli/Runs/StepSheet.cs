@@ -27,7 +27,7 @@ internal static class StepSheet
 
     /// <summary>A step whose state differs from that of the step before or behind it, and every one that failed.</summary>
     private static bool IsOfNote(List<JsonElement> steps, JsonElement step, int at) =>
-        at == 0 || at == steps.Count - 1 || step.Text("state") is "failed" or "running"
+        at == 0 || at == steps.Count - 1 || step.Text("state") is "failed" or "running" || step.Items("hosts").Any(HostResult.HasFailed)
         || step.Text("state") != steps[at - 1].Text("state") || step.Text("state") != steps[at + 1].Text("state");
 
     /// <summary>What people agree to beside the step's command: the way back, and all that it can reach.</summary>

@@ -10,8 +10,8 @@ internal static class WaysOn
     {
         if (session.Text("state") != "paused") return [];
         var id = session.Text("session_id");
-        if (RunAnswer.OpenQuestion(session) is not null)
-            return [$"go on with: {ThisCommand.Name} run answer {id}   # its question: {ThisCommand.Name} run show {id}"];
+        if (RunAnswer.OpenQuestion(session) is { } step)
+            return [$"go on with: {RunAnswer.FormatCommand(session, step)}   # its question: {ThisCommand.Name} run show {id}"];
         var choices = session.Items("directives").Select(d =>
             $"  {ThisCommand.Name} run directive {id} {d.Text("directive"),-8} --reason TEXT   # {d.Text("effect")}").ToList();
         // A host of an earlier release does not say what it accepts.

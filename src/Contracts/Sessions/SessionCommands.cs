@@ -101,6 +101,9 @@ public sealed record AnswerStep : SessionCommand
 
     /// <summary>What else there is to say.</summary>
     [Id(4)] public string? Notes { get; init; }
+
+    /// <summary>The question that was read. A step can ask again after a retry, and for its rollback. Null: whichever the step asks now.</summary>
+    [Id(5)] public long? QuestionId { get; init; }
 }
 
 /// <summary>Stop before the next step, and between the hosts of a step.</summary>

@@ -77,6 +77,9 @@ public sealed record SessionView
 
     /// <summary>While it is paused: the directives that it accepts, the likeliest first (additive).</summary>
     [Id(43), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<DirectiveView> Directives { get; init; }
+
+    /// <summary>Identifies the open question of a manual step; send it with the answer. Absent while the run asks nothing, and in lists.</summary>
+    [Id(50), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public long? QuestionId { get; init; }
 }
 
 /// <summary>A directive that a paused session accepts.</summary>

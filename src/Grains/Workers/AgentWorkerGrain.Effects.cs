@@ -125,7 +125,8 @@ internal sealed partial class AgentWorkerGrain
     }
 
     private void Tell(SessionId session, AssignmentId assignment, bool lost) =>
-        _ = Quietly(GrainFactory.GetGrain<IExecutionSession>(session.Value).WorkerChanged(_id, assignment, lost));
+        _ = Quietly(SilentWorkerContext.CallAsync(
+            !_hasDisconnected, () => GrainFactory.GetGrain<IExecutionSession>(session.Value).WorkerChanged(_id, assignment, lost)));
 
     private void RememberWaiting(string dispatchKey)
     {

@@ -26,6 +26,9 @@ internal sealed partial class AgentWorkerGrain(
 
     private DateTimeOffset _seenAt;
 
+    /// <summary>Whether the last channel closed while the worker still answered pings, as it does when the worker's process dies.</summary>
+    private bool _hasDisconnected;
+
     /// <summary>What the last heartbeat said that the worker holds, and what of it waits for its turn.</summary>
     private (DateTimeOffset At, ImmutableHashSet<AssignmentId> Held, ImmutableHashSet<AssignmentId> Waiting) _reported = (
         DateTimeOffset.MinValue,
@@ -98,6 +101,7 @@ internal sealed partial class AgentWorkerGrain(
         if (!decision.Accepted) _channel = earlier;
         else if (decision.Events.Length > 0)
         {
+            _hasDisconnected = false;
             LogChannelOpened(_id, transport, _status.Held.Count);
             if (earlier is not null) _ = Quietly(earlier.Close(ChannelEnds.Replaced));
         }
@@ -117,6 +121,7 @@ internal sealed partial class AgentWorkerGrain(
     {
         if (_status.Channel?.ChannelId == channelId)
         {
+            _hasDisconnected = Now() - _status.Channel.AliveAt < timing.Ping * 2;
             LogChannelClosed(_id, reason, _status.Held.Count);
             // The host that reports this has closed the connection already.
             _channel = null;

@@ -33,6 +33,12 @@ public sealed record SessionOptions
     /// <summary>How long stopping a running step may take; 30 s.</summary>
     public TimeSpan StopTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>
+    /// How long a crashed worker has to restart and confirm that its step has stopped; 5 min. After that, operators may be repairing things by hand,
+    /// so only they start the rollback.
+    /// </summary>
+    public TimeSpan CrashConfirmationWindow { get; init; } = TimeSpan.FromMinutes(5);
+
     /// <summary>Approval SLA for prod (<c>CAVRA_APPROVALS__SLA__PROD</c>); 10 min by default.</summary>
     public TimeSpan ApprovalSlaProd { get; init; } = TimeSpan.FromMinutes(10);
 

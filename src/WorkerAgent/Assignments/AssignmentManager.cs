@@ -83,7 +83,8 @@ internal sealed partial class AssignmentManager(
     }
 
     /// <summary>Takes up what a worker before this one left in the journal, before any channel is open.</summary>
-    internal void Recover()
+    /// <param name="processesStopped">Whether all processes of that worker are known to have ended.</param>
+    internal void Recover(bool processesStopped)
     {
         foreach (var frame in journal.Assignments())
             if (Steps(frame) is { } steps)
@@ -94,7 +95,9 @@ internal sealed partial class AssignmentManager(
             _held.GetValueOrDefault(step.Key.Assignment)?.Admit(step.Key);
             if (step.Progress is not (StepProgress.Started or StepProgress.Ended))
                 continue;
-            var result = step.Result is { } known ? StepReports.AfterRestart(step, known) : StepReports.Unknown(step);
+            var result = step.Result is { } known
+                ? StepReports.AfterRestart(step, known)
+                : StepReports.Unknown(step) with { ProcessesStopped = processesStopped };
             LogRecovered(log, step.Session.Value, step.Key.Step, step.Key.Attempt, result.Status);
             if (step.Result is null)
                 Note(new EndedRecord(step.Key, result));

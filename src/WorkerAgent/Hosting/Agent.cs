@@ -156,7 +156,8 @@ public sealed partial class Agent : IAsyncDisposable
     {
         options = options with { Capabilities = OwnCapabilities.Of(options) };
         var label = SandboxSetup.LabelFor(options.DataFolder);
-        OrphanSweep.Run(label);
+        // A second sweep finds what the first one could not kill.
+        var processesStopped = OrphanSweep.Run(label) == 0 || OrphanSweep.Run(label) == 0;
         var vault = OpenVault(options, time);
         var setup = await SandboxSetup.Open(options, time);
         var outbox = new Outbox();
@@ -209,7 +210,7 @@ public sealed partial class Agent : IAsyncDisposable
             time,
             logs.CreateLogger<AssignmentManager>()
         );
-        assignments.Recover();
+        assignments.Recover(processesStopped);
         connection = new AgentConnection(
             options,
             setup.Machine.Provided,

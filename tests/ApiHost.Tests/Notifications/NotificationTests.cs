@@ -164,7 +164,9 @@ public sealed class NotificationTests(NotificationHost host) : IClassFixture<Not
 
     private Tenant New() => host.NewTenant();
 
-    private static Func<ReceivedNotice, bool> About(long session) => notice => notice.Body.Contains($"/executions/{session}\"", StringComparison.Ordinal);
+    private static Func<ReceivedNotice, bool> About(long session) => notice =>
+        notice.Body.Contains($"/executions/{session}\"", StringComparison.Ordinal)
+        || notice.Body.Contains($"/executions/{session}?step=", StringComparison.Ordinal);
 
     // With `told` it waits until nothing of it is on its way to the receiver whose answers another test scripts.
     private static async Task<long> Fail(Tenant tenant, bool told = false)

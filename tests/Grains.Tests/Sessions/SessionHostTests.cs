@@ -23,6 +23,19 @@ public class SessionHostTests
     }
 
     [Fact]
+    public void FailedHost_RolledBack_KeepsItsExitCodeAndDetail()
+    {
+        var play = new SessionPlay(Plan(OnHosts(WithRollback(Step(1))))).Ready();
+        var failed = new HostProgress { Host = "web-1", State = StepState.Failed, Outcome = StepOutcome.Failed, ExitCode = 3, Detail = "disk full" };
+        play.Tell(play.Output(1, "", "hosts") with { Hosts = [failed] });
+        play.Tell(play.Result(StepOutcome.Failed, 3));
+
+        Told(play, 1, ("web-1", StepState.Succeeded, StepOutcome.Succeeded));
+
+        SessionViews.Of(play.It).Steps[0].Hosts[0].ShouldBe(failed with { State = StepState.RolledBack });
+    }
+
+    [Fact]
     public void StepOnHosts_Retried_RunsOnlyWhereItHasNotSucceeded()
     {
         var play = new SessionPlay(Plan(OnHosts(Step(1) with { OnFailure = OnFailure.Pause }))).Ready();

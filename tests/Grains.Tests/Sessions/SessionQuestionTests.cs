@@ -25,7 +25,8 @@ public class SessionQuestionTests
 
         play.State.ShouldBe(SessionState.Executing);
         var step = play.It.Steps[1];
-        (step.State, step.Outcome, step.Detail, step.AnsweredBy).ShouldBe((StepState.Succeeded, StepOutcome.Succeeded, "yes: looked twice", "olga"));
+        (step.State, step.Outcome, step.Detail).ShouldBe((StepState.Succeeded, StepOutcome.Succeeded, "yes: looked twice"));
+        step.AnsweredBy.ShouldBe(["olga"]);
         step.Outputs.ShouldBe([new("answer", "yes"), new("host", "web-2")]);
         play.Succeed().State.ShouldBe(SessionState.Completed);
     }

@@ -198,6 +198,8 @@ internal sealed class ModelFeed
         Verdict = Wire(step.Decision.Verdict)!,
         RollbackDigest = step.RollbackDigest,
         HasRollback = step.Rollback is not null,
+        IsLocal = step.Connector is null,
+        WritesOutside = !step.Writable.IsDefaultOrEmpty,
         IsAsked = step.Ask is not null,
         AnsweredWithin = step.Ask?.TimeoutSeconds,
         TakenBackWithin = step.Rollback?.Ask?.TimeoutSeconds,

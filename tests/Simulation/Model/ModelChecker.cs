@@ -330,7 +330,7 @@ internal sealed class ModelChecker(ModelFleet fleet, Func<bool> isSplit, Action<
                     e.Text("worker_id")!,
                     "result",
                     $"{e.Text("assignment_id")}/{e.Step}/{e.Number("attempt") ?? 1}{(e.Flag("is_rollback") ? "/rollback" : "")}",
-                    Verdict(e)
+                    e.Flag("processes_stopped") ? "unknown" : Verdict(e)
                 );
                 break;
         }

@@ -45,6 +45,9 @@ internal sealed record ModelSession
 
     public DateTimeOffset PausedAt { get; init; }
 
+    /// <summary>Until when a restarted worker can release the rollback that the pause withholds.</summary>
+    public DateTimeOffset? RollbackIfStoppedBy { get; init; }
+
     /// <summary>Set while the next command waits for its targets: until when the worker's place is kept over that.</summary>
     public DateTimeOffset? WaitUntil { get; init; }
 
@@ -222,6 +225,12 @@ internal sealed record Debt(string Kind, int Step = 0, string? Reason = null)
     public static Debt Search { get; } = new("search");
 
     public ModelRollback? Rollback { get; init; }
+
+    /// <summary>For a lost run: whether its work can no longer take effect.</summary>
+    public bool HasStopped { get; init; }
+
+    /// <summary>For a pause: whether it withholds a rollback that the restarted worker can release.</summary>
+    public bool AwaitsConfirmation { get; init; }
 
     /// <summary>Whether the step failed long ago, and the rest of its group was done first.</summary>
     public bool IsLate { get; init; }

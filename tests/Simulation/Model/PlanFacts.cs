@@ -37,6 +37,12 @@ internal sealed record StepFacts
 
     public bool HasRollback { get; init; }
 
+    /// <summary>Whether its work ends with its processes on the worker.</summary>
+    public bool IsLocal { get; init; } = true;
+
+    /// <summary>Whether it can change files outside its sandbox.</summary>
+    public bool WritesOutside { get; init; }
+
     /// <summary>Whether people do the step, and take it back.</summary>
     public bool IsAsked { get; init; }
 

@@ -43,9 +43,11 @@ internal static partial class SessionRules
         }
 
         UnlessSame(e.Flag("is_rollback"), debt.Kind == "ask_back", "whether a person is to take a step back");
+        UnlessSame(e.Instant("rollback_if_stopped_by"), debt.AwaitsConfirmation ? e.At + CrashConfirmationWindow : null, "rollback_if_stopped_by");
         var moved = MovesBecause(s, e, "paused", reason);
         return moved with
         {
+            RollbackIfStoppedBy = e.Instant("rollback_if_stopped_by"),
             PausedAt = e.At,
             Placement = s.Placement.Kind == "held" ? s.Placement : ModelPlacement.None,
             Rollback = debt.Kind == "ask_back" ? s.Rollback : null,

@@ -102,7 +102,12 @@ internal static partial class SessionRules
         Unless(how is "lost" or "restarted" or "unresponsive", $"a worker is not lost as {how}");
         Unless(how != "unresponsive" || e.At >= (run.StopBy ?? run.ResultBy), "unresponsive, before its result was due");
         var late = how == "unresponsive" && run.StopBy is null;
-        return s with { Placement = ModelPlacement.None, Owes = new("unknown", run.Step, late ? "timed_out" : "worker_lost") };
+        Unless(how != "unresponsive" || e.Flag("silent"), "an unresponsive worker is not recorded as silent");
+        Unless(how == "restarted" || !e.Flag("processes_stopped"), "only a restarted worker confirms that processes have stopped");
+        var facts = s.Plan.Steps[run.Step - 1];
+        var hasStopped = facts.IsLocal && (e.Flag("processes_stopped") || !(e.Flag("silent") || facts.WritesOutside));
+        var debt = new Debt("unknown", run.Step, late ? "timed_out" : "worker_lost") { HasStopped = hasStopped };
+        return s with { Placement = ModelPlacement.None, Owes = debt };
     }
 
     private static ModelSession WorkerRecovered(ModelSession s, ModelEvent e)
@@ -116,14 +121,18 @@ internal static partial class SessionRules
             return s with { Placement = s.Placement with { Lost = false } };
         }
 
-        // What became of a run that was given up: recorded once, and nothing moves.
+        // What became of a run that was given up: recorded once. Only a withheld rollback may follow.
         var number = e.Step ?? 0;
         Unless(number >= 1 && number <= s.Steps.Length, "what became of no step");
         var rollback = e.Flag("is_rollback");
         var attempt = e.Number("attempt") ?? 1;
         var key = $"{e.Text("assignment_id")}/{number}/{attempt}{(rollback ? "/rollback" : "")}";
         UnlessSame(s.StepAt(number).Unknown, key, "the run whose end is unknown");
-        Unless(outcome != "unknown", "what became of it is still unknown");
+        var hasStopped = e.Flag("processes_stopped");
+        UnlessSame(outcome == "unknown", hasStopped, "whether the worker only confirms that the run has stopped");
+        Unless(!hasStopped || s.Plan.Steps[number - 1].IsLocal, "a worker confirms the end of work that runs elsewhere");
+        if (hasStopped && !rollback && s.State == "paused" && s.Cursor == number && e.At <= s.RollbackIfStoppedBy)
+            s = s with { Owes = TakeBack(new(s.ToTakeBack(number), "pause", s.Reason)) };
         return s.With(number, t => rollback
             ? t with { Unknown = null, Results = t.Results.Add(key) }
             : t with

@@ -17,12 +17,13 @@ internal static partial class SessionRules
             : TakeBack(new(targets, lost || only > 0 ? "pause" : "fail", reason));
     }
 
-    /// <summary>After a run whose end is unknown: the rollback, where there is one; then a human, always.</summary>
-    private static Debt AfterLoss(ModelSession s, int step, string reason)
+    /// <summary>After a run whose end is unknown: the rollback, if there is one and the run has stopped; then a human, always.</summary>
+    private static Debt AfterLoss(ModelSession s, int step, string reason, bool hasStopped)
     {
         var facts = s.Plan.Steps[step - 1];
         var targets = facts.HasRollback || facts.OnFailure == "rollback" ? s.ToTakeBack(step) : [];
-        return targets.IsEmpty ? new("pause", Reason: reason) : TakeBack(new(targets, "pause", reason));
+        if (targets.IsEmpty) return new("pause", Reason: reason);
+        return hasStopped ? TakeBack(new(targets, "pause", reason)) : new("pause", Reason: reason) { AwaitsConfirmation = facts.IsLocal };
     }
 
     private static ModelSession RollbackDecided(ModelSession s, ModelEvent e)

@@ -155,9 +155,9 @@ internal static partial class SessionRules
             var lost = Ends(s, e, run, "failed", reason);
             return lost with
             {
-                Owes = run.StopFor is { } asked ? AfterStop(lost, asked, lost: true)
+                Owes = run.StopFor is { } asked && s.Owes.HasStopped ? AfterStop(lost, asked, lost: true)
                     : run.StopBy is not null ? new("pause", Reason: s.Owes.Reason)
-                    : AfterLoss(lost, run.Step, s.Owes.Reason!),
+                    : AfterLoss(lost, run.Step, s.Owes.Reason!, s.Owes.HasStopped),
             };
         }
 

@@ -14,6 +14,7 @@ internal static partial class SessionRules
     public static readonly TimeSpan ResultSlack = TimeSpan.FromSeconds(30);
     public static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(30);
     public static readonly TimeSpan TargetWaitTimeout = TimeSpan.FromSeconds(15);
+    public static readonly TimeSpan CrashConfirmationWindow = TimeSpan.FromMinutes(5);
     public const int AssignmentAttempts = 3;
 
     /// <summary>The gate of an action budget that is used up.</summary>

@@ -126,6 +126,7 @@ internal static class DrawnPlans
             Digest = $"digest-{name}-{number}",
             Targets = dice.Chance(0.3) ? [dice.Pick("host:a", "host:b")] : [],
             ActionBudget = dice.Chance(0.3) ? new(300, 1) : null,
+            Writable = (name.Sum(c => c) + number) % 4 == 2 ? ["/srv/data"] : [],
             Connector = hosts > 0 ? "ssh" : (name.Sum(c => c) + number) % 4 == 1 ? "sql" : null,
             Hosts =
                 hosts == 0

@@ -5,8 +5,7 @@ namespace Cavra.Actors.Simulation;
 
 /// <summary>
 /// Does what steps with <c>connector: sql</c> ask for. It does not end with its client: told to stop it may have heard nothing, and does the work
-/// later. No run may have called the step undone by then, unless a person decided after its outcome was unknown, or the worker was lost, whose step
-/// is taken back at once, before people decide.
+/// later. No run may have called the step undone by then, unless a person decided after its outcome was unknown.
 /// </summary>
 internal sealed class SimulatedServer(RunContext run, SimulatedStore store)
 {
@@ -31,8 +30,7 @@ internal sealed class SimulatedServer(RunContext run, SimulatedStore store)
         var lost = session.Happened.FindIndex(e =>
             e is StepFailed { Outcome: StepOutcome.Unknown } failed && failed.Step == command.StepNumber && failed.Attempt == command.Attempt);
         var isCalledUndone = state.Steps[command.StepNumber - 1].State == StepState.RolledBack;
-        var isOfLostWorker = lost >= 0 && session.Happened[lost] is StepFailed { Reason: StepReason.WorkerLost };
-        if (isCalledUndone && !isOfLostWorker && (lost < 0 || !session.Happened.Skip(lost).OfType<SessionDirective>().Any()))
+        if (isCalledUndone && (lost < 0 || !session.Happened.Skip(lost).OfType<SessionDirective>().Any()))
             run.Violated("server", $"the work of step {command.StepNumber} of session {session.Id} is done after the run called the step undone");
     }
 }

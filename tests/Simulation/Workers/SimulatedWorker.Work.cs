@@ -231,7 +231,9 @@ internal sealed partial class SimulatedWorker
         {
             if (entry.Reported) continue;
             run.Reach(entry.Result is null ? Situation.UnknownAfterRestart : Situation.ResultFromJournal);
-            entry.Result = entry.Result is { } known ? WorkerFrames.AfterRestart(known) : WorkerFrames.Unknown(entry.Session, key);
+            entry.Result = entry.Result is { } known
+                ? WorkerFrames.AfterRestart(known)
+                : WorkerFrames.Unknown(entry.Session, key) with { ProcessesStopped = true };
             Tell(entry.Result);
         }
     }

@@ -47,7 +47,7 @@ public sealed class LostWorkerTests(FaultInstallation installation)
         await File.WriteAllTextAsync($"{installation.Marks}/{run}-go", "");
         installation.Processes.StartWorker("local-2");
         foreach (var session in (long[])[tree, ends, next]) await Client.FollowToPause(session);
-        File.Exists($"{installation.Marks}/{run}-back").ShouldBeTrue("another worker has rolled back");
+        File.Exists($"{installation.Marks}/{run}-back").ShouldBeFalse("the step still runs, so a rollback could overtake it");
         FaultInstallation.ProcessesWith(word).ShouldNotBeEmpty("nobody could stop it");
         RunningInstallation.Signal(installation.Processes.Workers["local-1"], "CONT");
 

@@ -63,7 +63,7 @@ public sealed class WorkerProcessTests : IAsyncLifetime
         await StartOver();
         StartWorker();
         var result = await _orchestrator.Next<StepResultFrame>();
-        (result.Status, result.Reason).ShouldBe((StepOutcome.Unknown, StepReason.WorkerLost));
+        (result.Status, result.Reason, result.ProcessesStopped).ShouldBe((StepOutcome.Unknown, StepReason.WorkerLost, true));
         await _orchestrator.Send(StandIn.Command(assignment, 2));
         (await _orchestrator.Next<StepResultFrame>()).Stdout.ShouldBe("run\n");
     }

@@ -24,7 +24,7 @@ internal sealed class WatchedStep
 
     internal DateTimeOffset? StartedAt { get; set; }
 
-    /// <summary>State by host, for a step on hosts.</summary>
+    /// <summary>State by host, for a step on hosts. A host that failed stays failed after its rollback.</summary>
     internal Dictionary<string, string> Hosts { get; } = new(StringComparer.Ordinal);
 
     /// <summary>Characters of the longest host's name.</summary>
@@ -106,7 +106,8 @@ internal sealed class WatchedRun
                         ? started
                         : null,
             };
-            foreach (var host in item.Items("hosts")) _steps[(int)number].Hosts[host.Text("host")] = host.Text("state");
+            foreach (var host in item.Items("hosts"))
+                _steps[(int)number].Hosts[host.Text("host")] = HostResult.HasFailed(host) ? "failed" : host.Text("state");
         }
     }
 
@@ -223,7 +224,8 @@ internal sealed class WatchedRun
                 {
                     var state = host.Text("state");
                     if (!payload.IsTrue("is_rollback")) step.Hosts[host.Text("host")] = state;
-                    else if (state == "succeeded") step.Hosts[host.Text("host")] = "rolled_back";
+                    else if (state == "succeeded" && step.Hosts.GetValueOrDefault(host.Text("host")) != "failed")
+                        step.Hosts[host.Text("host")] = "rolled_back";
                 }
                 break;
             case "execution.rollback.completed" when payload.Text("outcome") is "" or "succeeded":

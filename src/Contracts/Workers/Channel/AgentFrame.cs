@@ -337,6 +337,9 @@ public sealed record StepResultFrame : SessionFrame
 
     /// <summary>Files that the step keeps and that the orchestrator has as a whole. Absent: none.</summary>
     [Id(18), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<KeptFile> KeptFiles { get; init; }
+
+    /// <summary>With <c>unknown</c>: the worker restarted and has verified that no process of the step is left on its machine.</summary>
+    [Id(30), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool ProcessesStopped { get; init; }
 }
 
 /// <summary>How often a rule masked something in a step's output: evidence that a secret was printed, without it.</summary>

@@ -230,8 +230,8 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRemindable, 
         return !_stored.IsStale && _stored.Current is { } session && (!session.IsCurrent(worker, assignment) || session.Placement.Lost);
     }
 
-    public Task WorkerChanged(WorkerId worker, AssignmentId assignment, bool lost) =>
-        _effects.TakeWorkerUpdate(lost ? new SessionInput.WorkerGone(worker, assignment) : new SessionInput.WorkerBack(worker, assignment));
+    public Task WorkerChanged(WorkerId worker, AssignmentId assignment, bool lost) => _effects.TakeWorkerUpdate(
+        lost ? new SessionInput.WorkerGone(worker, assignment, SilentWorkerContext.IsSilent) : new SessionInput.WorkerBack(worker, assignment));
 
     public async Task ReceiveReminder(string reminderName, TickStatus status)
     {

@@ -85,6 +85,14 @@ internal sealed record WorkerLost : SessionEvent
     public required string Reason { get; init; }
     public required bool Fenced { get; init; }
 
+    /// <summary>The worker stopped answering during a step without closing its connection, so the step may still be running.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Silent { get; init; }
+
+    /// <summary>The worker restarted and confirmed that no process of the step is left on its machine.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ProcessesStopped { get; init; }
+
     /// <summary>Whether nothing is wrong: the session only waited, and its worker was wanted for something else.</summary>
     internal bool IsPlanned() => Reason is Stopped or Released;
 }
@@ -111,4 +119,8 @@ internal sealed record WorkerRecovered : SessionEvent
     /// <summary>What became of the step's hosts, while nothing has gone on without knowing.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<HostProgress> Hosts { get; init; }
+
+    /// <summary>The worker restarted and confirmed that no process of the step is left on its machine.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ProcessesStopped { get; init; }
 }

@@ -68,6 +68,10 @@ internal sealed record SessionPaused : ReasonedEvent
     /// <summary>Whether it waits for a person who takes the step back; the rollback goes on with the answer.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRollback { get; init; }
+
+    /// <summary>Set when a rollback was withheld. It starts if the lost worker confirms by this time that the step has stopped.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? RollbackIfStoppedBy { get; init; }
 }
 
 /// <summary>A paused session continues.</summary>

@@ -7,6 +7,8 @@ internal static class LossWords
 
     internal const string Host = "whether it did its work there is unknown";
 
+    internal const string Stopped = "its worker restarted and confirmed that it has stopped; how far it got is unknown";
+
     /// <summary>What the worker said when it was back.</summary>
     internal static string Told(StepOutcome outcome) => "its worker was lost, and " + outcome switch
     {
@@ -17,7 +19,7 @@ internal static class LossWords
 
     /// <summary>Whether a text is one of these, with or without what follows it.</summary>
     internal static bool Says(string? detail, string words) =>
-        detail == words || detail?.StartsWith(words + "; not begun on ", StringComparison.Ordinal) == true;
+        detail == words || detail?.StartsWith(words + "; ", StringComparison.Ordinal) == true;
 
     internal static string OfStep(int number) => $"what became of step {number} is unknown";
 

@@ -51,6 +51,12 @@ internal sealed record Session
 
     /// <summary>When it was paused last.</summary>
     public DateTimeOffset? PausedAt { get; init; }
+
+    /// <summary>The number of the event that paused it last. It identifies the question that the pause asks.</summary>
+    public long PausedSeq { get; init; }
+
+    /// <summary>While paused: the withheld rollback starts if the lost worker confirms by this time that the step has stopped.</summary>
+    public DateTimeOffset? RollbackIfStoppedBy { get; init; }
     public DateTimeOffset? CompletedAt { get; init; }
 
     /// <summary>The last event's number.</summary>

@@ -69,7 +69,7 @@ internal static partial class SessionFold
             : session;
         if (e.Step is not { } step || e.Outcome is not { } outcome) return back;
         var key = new RunKey(e.AssignmentId, step, e.Attempt ?? 1, e.IsRollback);
-        var told = LossWords.Told(outcome);
+        var told = e.ProcessesStopped ? LossWords.Stopped : LossWords.Told(outcome);
         // Who decides how the run goes on must not read any more that nobody knows.
         var detail = LossWords.Says(back.Detail, LossWords.OfStep(step)) ? $"step {step}: {told}"
             : back.Detail == LossWords.OfRollback(step) ? $"the rollback of step {step}: {told}"

@@ -81,7 +81,7 @@ internal static partial class SessionFold
         CredentialsUsed = e.CredentialIds ?? s.CredentialsUsed,
         Detail = e.Detail,
         Outputs = e.Outputs.IsDefault ? [] : e.Outputs,
-        AnsweredBy = session.Plan.Steps[s.Number - 1].Ask is null ? null : e.By,
+        AnsweredBy = session.Plan.Steps[s.Number - 1].Ask is null || s.AnsweredBy.Contains(e.By) ? s.AnsweredBy : s.AnsweredBy.Add(e.By),
         KeptFiles = e.KeptFiles.IsDefault ? s.KeptFiles : e.KeptFiles,
         OutputBytes = session.Run?.Bytes ?? 0,
         OutputTruncated = e.Truncated,

@@ -47,6 +47,8 @@ internal static partial class SessionFold
             SessionPaused e => Unwaiting(EndSearch(e.IsRollback ? RollbackAsks(session, e) : session with { Rollback = null })) with
             {
                 PausedAt = happened.At,
+                PausedSeq = session.LastSeq + 1,
+                RollbackIfStoppedBy = e.RollbackIfStoppedBy,
                 PauseRequested = null,
                 HoldsTargets = session.HoldsTargets && session.ActedOn.IsSupersetOf(SessionTargets.Of(session.Plan)),
             },

@@ -23,8 +23,8 @@ internal abstract record SessionInput
     /// <summary>An approval task as it stands now.</summary>
     public sealed record TaskSeen(Approval Task) : SessionInput;
 
-    /// <summary>A worker or its channel is gone.</summary>
-    public sealed record WorkerGone(WorkerId Worker, AssignmentId Assignment) : SessionInput;
+    /// <summary>A worker or its channel is gone. <paramref name="IsSilent"/>: it stopped answering without closing its connection.</summary>
+    public sealed record WorkerGone(WorkerId Worker, AssignmentId Assignment, bool IsSilent = false) : SessionInput;
 
     /// <summary>A worker is back.</summary>
     public sealed record WorkerBack(WorkerId Worker, AssignmentId Assignment) : SessionInput;

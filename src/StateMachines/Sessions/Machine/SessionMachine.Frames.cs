@@ -97,8 +97,9 @@ internal static partial class SessionMachine
 
         var step = turn.Session.Plan.Steps[frame.StepNumber - 1];
         var verdict = RunVerdict.Of(frame, step, run.Key.IsRollback, turn.Session.Steps[frame.StepNumber - 1]);
+        var evidence = frame.ProcessesStopped ? LossEvidence.ProcessesStopped : LossEvidence.Gone;
         if (verdict is { Outcome: StepOutcome.Unknown, Reason: StepReason.WorkerLost })
-            LoseRun(turn, "restarted", StepReason.WorkerLost, SessionReason.WorkerLost);
+            LoseRun(turn, "restarted", StepReason.WorkerLost, SessionReason.WorkerLost, evidence);
         else if (run.Key.IsRollback)
             RollbackResult(turn, frame, verdict);
         else
@@ -248,7 +249,7 @@ internal static partial class SessionMachine
 
     /// <summary>
     /// A report outside the present run. A result that was taken before is answered as such, also after the end. A result of a run whose
-    /// outcome is unknown settles what is known of it and moves nothing; like all else under an old fence it is refused as stale.
+    /// outcome is unknown settles what is known of it, and may start a withheld rollback; like all else under an old fence it is refused as stale.
     /// </summary>
     private static Decision Late(SessionTurn turn, SessionInput.Told told)
     {
@@ -264,33 +265,35 @@ internal static partial class SessionMachine
         var mine = session.Former?.Placement.Worker == told.Worker || session.Placement.Worker == told.Worker;
         if (step is not null && mine && step.Settled.Contains(key))
             return SessionTurn.NoOp("duplicate", told.Frame is StepOutputFrame output ? output.StreamSeq : 0);
-        if (
-            step is not null
-            && mine
-            && !session.Ended
-            && step.Unsettled == key
-            && told.Frame is StepResultFrame { Status: not StepOutcome.Unknown } result
-        )
+        if (step is not null && mine && !session.Ended && step.Unsettled == key && told.Frame is StepResultFrame result)
         {
-            var verdict = RunVerdict.Of(result, session.Plan.Steps[key.Step - 1], key.IsRollback, step);
-            turn.Emit(
-                new WorkerRecovered
-                {
-                    Step = key.Step,
-                    WorkerId = told.Worker,
-                    AssignmentId = key.Assignment,
-                    // A worker that stood still lost its hosts as well, and knows no more than anybody else.
-                    Outcome = verdict.Reason == StepReason.ConnectionLost ? StepOutcome.Unknown : verdict.Outcome,
-                    ExitCode = result.ExitCode,
-                    Attempt = key.Attempt,
-                    IsRollback = key.IsRollback,
-                    // Commands that are out name their hosts by what was known when they were sent.
-                    Hosts = session.Run is null && session.Cursor == key.Step && !key.IsRollback ? result.Hosts : default,
-                }
-            );
-            return new Decision.Settled(turn.Session, turn.Events);
+            var hasStopped = result is { Status: StepOutcome.Unknown, ProcessesStopped: true } && AwaitsStopConfirmation(session, key);
+            if (hasStopped || result.Status != StepOutcome.Unknown) return SettleLostRun(turn, told.Worker, key, result, hasStopped);
         }
 
         return SessionTurn.Refuse("stale_assignment", $"assignment {told.Frame.AssignmentId} does not count for this any more");
+    }
+
+    private static Decision.Settled SettleLostRun(SessionTurn turn, WorkerId worker, RunKey key, StepResultFrame result, bool hasStopped)
+    {
+        var session = turn.Session;
+        var verdict = RunVerdict.Of(result, session.Plan.Steps[key.Step - 1], key.IsRollback, session.Steps[key.Step - 1]);
+        turn.Emit(new WorkerRecovered
+        {
+            Step = key.Step,
+            WorkerId = worker,
+            AssignmentId = key.Assignment,
+            // A worker that stood still lost its hosts as well, and knows no more than anybody else.
+            Outcome = verdict.Reason == StepReason.ConnectionLost ? StepOutcome.Unknown : verdict.Outcome,
+            ExitCode = result.ExitCode,
+            Attempt = key.Attempt,
+            IsRollback = key.IsRollback,
+            // Commands that are out name their hosts by what was known when they were sent.
+            Hosts = session.Run is null && session.Cursor == key.Step && !key.IsRollback ? result.Hosts : default,
+            ProcessesStopped = hasStopped,
+        });
+        if (hasStopped && turn.Now <= session.RollbackIfStoppedBy)
+            StartRollback(turn, Rollbacks.OfFailure(turn.Session, key.Step), AfterRollback.Pause, session.Reason);
+        return new(turn.Session, turn.Events);
     }
 }

@@ -170,8 +170,8 @@ internal static partial class SessionMachine
     {
         if (NoSuchStep(session, vote.StepNumber) is { } none) return none;
         var open = session.OpenApproval!;
-        if (vote.Approved && GaveAValue(session, open, vote.Actor))
-            return SessionTurn.Refuse("self_approval", "you gave a value that this command runs with, so another person approves it");
+        if (vote.Approved && SuppliedValues.FindDerived(session, vote.Actor.Subject, open.Request.StepNumbers) is var (derived, question))
+            return SessionTurn.Refuse("self_approval", $"step {derived} depends on your answer to step {question}, so another person must approve it");
         return open.Request.StepNumbers.Contains(vote.StepNumber) && (vote.ApprovalId is null || vote.ApprovalId == open.Id)
             ? new Decision.Ballot(open.Id)
             : NotOpen(session, vote);

@@ -1,3 +1,5 @@
+using Cavra.Actors.Identity;
+
 namespace Cavra.Actors.Sessions;
 
 internal static partial class SessionMachine
@@ -9,7 +11,7 @@ internal static partial class SessionMachine
             return FailAssignment(turn, AssignmentFailure.WorkerLost, "the worker was lost before it was ready", null);
         if (session.Run is not null)
         {
-            LoseRun(turn, "lost", StepReason.WorkerLost, SessionReason.WorkerLost);
+            LoseRun(turn, "lost", StepReason.WorkerLost, SessionReason.WorkerLost, gone.IsSilent ? LossEvidence.Silent : LossEvidence.Gone);
             return turn.Done();
         }
 
@@ -63,41 +65,28 @@ internal static partial class SessionMachine
     }
 
     /// <summary>
-    /// The running command's outcome cannot be known: the assignment is fenced off, the step says so and is never silently run again; a rollback,
-    /// where there is one, goes to another assignment; then a human confirms.
+    /// The outcome of the running command is unknown. The assignment is fenced off and the step is never repeated automatically. Its rollback goes to
+    /// another assignment if the interrupted work has stopped. In every case the session then pauses.
     /// </summary>
-    private static void LoseRun(SessionTurn turn, string how, StepReason stepReason, SessionReason reason)
+    private static void LoseRun(SessionTurn turn, string how, StepReason stepReason, SessionReason reason, LossEvidence evidence)
     {
         var session = turn.Session;
-        var run = session.Run!;
+        var (run, worker) = (session.Run!, session.Placement.Worker!.Value);
         var number = run.Key.Step;
         turn.Emit(new WorkerLost
         {
             Step = number,
-            WorkerId = session.Placement.Worker!.Value,
+            WorkerId = worker,
             AssignmentId = run.Key.Assignment,
             Reason = how,
             Fenced = true,
+            Silent = evidence == LossEvidence.Silent,
+            ProcessesStopped = evidence == LossEvidence.ProcessesStopped,
         });
         if (run.Key.IsRollback)
         {
-            turn.Emit(
-                new RollbackCompleted
-                {
-                    Step = number,
-                    Attempt = run.Key.Attempt,
-                    Outcome = StepOutcome.Unknown,
-                    Reason = stepReason,
-                }
-            );
-            turn.Emit(
-                new SessionPaused
-                {
-                    To = SessionState.Paused,
-                    Reason = SessionReason.RollbackFailed,
-                    Detail = LossWords.OfRollback(number),
-                }
-            );
+            turn.Emit(new RollbackCompleted { Step = number, Attempt = run.Key.Attempt, Outcome = StepOutcome.Unknown, Reason = stepReason });
+            turn.Emit(new SessionPaused { To = SessionState.Paused, Reason = SessionReason.RollbackFailed, Detail = LossWords.OfRollback(number) });
             return;
         }
 
@@ -111,24 +100,55 @@ internal static partial class SessionMachine
             Reason = stepReason,
             Detail = LossWords.Step + left,
         });
-        if (run.Stop is { Pauses: false } stop)
-        {
-            AfterStop(turn, stop.RollbackStep, lost: true);
-            return;
-        }
 
-        // Who asked for a pause did not ask for a rollback.
-        var isUndone = run.Stop is null && (step.Rollback is not null || step.OnFailure == OnFailure.Rollback);
-        var targets = isUndone ? Rollbacks.OfFailure(turn.Session, number) : [];
-        if (!targets.IsEmpty) StartRollback(turn, targets, AfterRollback.Pause, reason);
-        else turn.Emit(new SessionPaused { To = SessionState.Paused, Reason = reason, Detail = LossWords.OfStep(number) + left });
+        var pause = new SessionPaused { To = SessionState.Paused, Reason = reason, Detail = LossWords.OfStep(number) + left };
+        var targets = FindRollbackAfterLoss(turn.Session, run);
+        if (!targets.IsEmpty && !InterruptedWork.HasStopped(step, evidence)) WithholdRollback(turn, run, worker, pause);
+        else if (run.Stop is { Pauses: false } stop) AfterStop(turn, stop.RollbackStep, lost: true);
+        else if (!targets.IsEmpty) StartRollback(turn, targets, AfterRollback.Pause, reason);
+        else turn.Emit(pause);
     }
 
-    /// <summary>In plain words, what follows when the worker of the running command is given up: decided as it would be, and not kept.</summary>
-    public static string AfterLoss(Session session, DecisionContext context)
+    /// <summary>The steps to roll back once a lost run has stopped. An operator who asked for a pause did not ask for a rollback.</summary>
+    private static ImmutableArray<int> FindRollbackAfterLoss(Session session, Run run) => run.Stop switch
+    {
+        { Pauses: true } => [],
+        { RollbackStep: { } only } => Rollbacks.Can(session, only) ? [only] : [],
+        not null => Rollbacks.OfAll(session),
+        null => session.Plan.Steps[run.Key.Step - 1] is { Rollback: not null } or { OnFailure: OnFailure.Rollback }
+            ? Rollbacks.OfFailure(session, run.Key.Step)
+            : [],
+    };
+
+    /// <summary>Pauses instead of rolling back, and says what to check and how to continue.</summary>
+    private static void WithholdRollback(SessionTurn turn, Run run, WorkerId worker, SessionPaused pause)
+    {
+        var session = turn.Session;
+        var step = session.Plan.Steps[run.Key.Step - 1];
+        var window = turn.Options.CrashConfirmationWindow;
+        var canBeConfirmed = run.Stop is null && InterruptedWork.IsLocal(step);
+        var check = InterruptedWork.DescribeCheck(step, session.Steps[step.Number - 1], worker.Value);
+        var only = run.Stop?.RollbackStep is { } number ? $" --step {number}" : "";
+        var automatic = canBeConfirmed
+            ? $". If the worker restarts within {window.TotalMinutes:0} minutes and confirms that the step has stopped, the rollback starts automatically"
+            : "";
+        turn.Emit(pause with
+        {
+            Detail = $"{pause.Detail}; it may still take effect, so the rollback has not started. Check that {check}, "
+                + $"then run 'cavra run rollback {session.Id}{only} --reason TEXT'{automatic}",
+            RollbackIfStoppedBy = canBeConfirmed ? turn.Now + window : null,
+        });
+    }
+
+    /// <summary>Whether the session is still in the pause that withheld the rollback of this run. It is not once an operator has acted.</summary>
+    private static bool AwaitsStopConfirmation(Session session, RunKey lost) =>
+        session is { State: SessionState.Paused, RollbackIfStoppedBy: not null } && session.Cursor == lost.Step && !lost.IsRollback;
+
+    /// <summary>Describes what happens if the worker of the running command is given up. The decision is not stored.</summary>
+    public static string AfterLoss(Session session, DecisionContext context, LossEvidence evidence)
     {
         var turn = new SessionTurn(session, context);
-        LoseRun(turn, "lost", StepReason.WorkerLost, SessionReason.WorkerLost);
+        LoseRun(turn, "lost", StepReason.WorkerLost, SessionReason.WorkerLost, evidence);
         return turn.Session.Rollback is { Remaining: { IsEmpty: false } steps } ? $"{StepWords.Of(steps)} will be rolled back" : "the run will pause";
     }
 

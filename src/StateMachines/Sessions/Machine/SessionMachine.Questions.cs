@@ -30,11 +30,14 @@ internal static partial class SessionMachine
         var session = turn.Session;
         if (NoSuchStep(session, given.StepNumber) is { } none) return none;
         if (OpenQuestion(session) is not { } open || open.Step.Number != given.StepNumber)
-            return SessionTurn.Refuse("no_question", $"step {given.StepNumber} asks nothing now");
+            return RefuseStaleAnswer(session, given);
+        if (given.QuestionId is { } id && id != session.PausedSeq) return RefuseStaleAnswer(session, given);
         if (given.Actor.IsProgram || given.Actor.Owner is not null)
             return SessionTurn.Refuse("not_eligible", "a person answers this, not a service account or an AI agent");
         if (open.Question.By is { } by && !given.Actor.Roles.Contains(by))
             return SessionTurn.Refuse("not_eligible", $"{by} answers this, and {given.Actor.Subject} is not one of them");
+        if (given.CouldNot is null && !open.IsRollback && FindApprovedInAdvance(session, given.StepNumber, given.Actor) is { } approved)
+            return SessionTurn.Refuse("self_approval", $"you approved step {approved}, which depends on this answer, so another person must answer");
         Refusal? refusal = null;
         var found = given.CouldNot is null ? StepAnswers.Read(open.Question, given.Answer, given.Values, out refusal) : null;
         if (refusal is not null) return new Decision.Refused(refusal);
@@ -43,6 +46,19 @@ internal static partial class SessionMachine
         turn.Emit(new SessionDirective { Directive = "answer", Reason = words });
         Answered(turn, open, found, StepReason.Rejected, words);
         return turn.Done();
+    }
+
+    private static Decision RefuseStaleAnswer(Session session, AnswerStep given)
+    {
+        var step = session.Steps.ElementAtOrDefault(given.StepNumber - 1);
+        var by = step is { State: not StepState.Pending, AnsweredBy: [var only] } && only != "system" ? $" ({only} answered it)" : "";
+        var closed = given.QuestionId is { } id
+            ? $"question {id} of step {given.StepNumber} is not open{by}"
+            : $"step {given.StepNumber} has no open question{by}";
+        var current = OpenQuestion(session) is { } open
+            ? $". The run now asks question {session.PausedSeq} for {(open.IsRollback ? "the rollback of " : "")}step {open.Step.Number}; read it first"
+            : "";
+        return SessionTurn.Refuse("no_question", $"{closed}, so your answer was not recorded{current}");
     }
 
     /// <summary>What follows an answer, or that there is none: <paramref name="found"/> is null then.</summary>
@@ -96,17 +112,17 @@ internal static partial class SessionMachine
         return turn.Done();
     }
 
-    /// <summary>A person who gave a value that a step runs with does not approve that step.</summary>
-    private static bool GaveAValue(Session session, Approval open, Actor voter)
+    /// <summary>
+    /// A step that the person approved in advance, as part of a phase or of the whole plan, and that would derive from their answer; null if there is
+    /// none. Steps that wait for values are approved again once they have them.
+    /// </summary>
+    private static int? FindApprovedInAdvance(Session session, int question, Actor person)
     {
-        foreach (var number in open.Request.StepNumbers)
-        {
-            if (session.Plan.Steps[number - 1].Template is not { Needs: var needs }) continue;
-            foreach (var asked in session.Steps.Where(s => s.AnsweredBy == voter.Subject))
-                if (needs.Any(n => n.StartsWith($"steps.{session.Plan.Steps[asked.Number - 1].StepId}.", StringComparison.Ordinal))) return true;
-        }
-
-        return false;
+        var approved = session.Approvals
+            .Where(a => a.State == ApprovalState.Approved && a.Votes.Any(v => v.Approved && v.By == person.Subject))
+            .SelectMany(a => a.Request.StepNumbers.Where(n =>
+                n > question && session.Steps[n - 1] is { IsAhead: true } ahead && a.Request.Covers(n, ahead.Attempt)));
+        return SuppliedValues.FindDerived(session.Plan, new HashSet<int> { question }, approved)?.Step;
     }
 
     /// <summary>First a worker that fits, then the next gate, so that nobody approves a step that cannot run. A question needs no worker.</summary>

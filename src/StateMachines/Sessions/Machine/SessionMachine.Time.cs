@@ -71,7 +71,8 @@ internal static partial class SessionMachine
                 turn,
                 "unresponsive",
                 run.Stop is null ? StepReason.Timeout : StepReason.Cancelled,
-                run.Stop is null ? SessionReason.TimedOut : SessionReason.WorkerLost
+                run.Stop is null ? SessionReason.TimedOut : SessionReason.WorkerLost,
+                LossEvidence.Silent
             );
             return turn.Done();
         }

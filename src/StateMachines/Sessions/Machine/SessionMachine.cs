@@ -51,7 +51,7 @@ internal static partial class SessionMachine
 
         (Paused, Asked(AnswerStep answer)) => Answer(turn, answer),
         (Queued or AssigningWorker or WaitingForApproval or Executing or SessionState.Rollback, Asked(AnswerStep answer)) =>
-            SessionTurn.Refuse("no_question", $"step {answer.StepNumber} asks nothing now"),
+            RefuseStaleAnswer(session, answer),
 
         (Paused, Asked(GiveDirective directive)) => Direct(turn, directive),
         (Queued or AssigningWorker or WaitingForApproval or Executing or SessionState.Rollback, Asked(GiveDirective)) =>

@@ -5,6 +5,8 @@ namespace Cavra.Actors.Sessions;
 /// <summary>What a step's events say of its hosts, and on which of them it runs next.</summary>
 internal static class StepHostFold
 {
+    private const string RollbackFailed = "its rollback failed:";
+
     /// <summary>No host has begun.</summary>
     public static ImmutableSortedDictionary<string, HostProgress> None { get; } =
         ImmutableSortedDictionary.Create<string, HostProgress>(StringComparer.Ordinal);
@@ -117,10 +119,11 @@ internal static class StepHostFold
     private static HostProgress Undone(ImmutableSortedDictionary<string, HostProgress> hosts, HostProgress told)
     {
         var before = hosts.GetValueOrDefault(told.Host) ?? told;
+        var explainsFailure = before.State == StepState.Failed && before.Detail?.StartsWith(RollbackFailed, StringComparison.Ordinal) == false;
         return told.State switch
         {
-            StepState.Succeeded => before with { State = StepState.RolledBack, Detail = null },
-            StepState.Failed => before with { Detail = $"its rollback failed: {told.Detail ?? "see its output"}" },
+            StepState.Succeeded => before with { State = StepState.RolledBack, Detail = explainsFailure ? before.Detail : null },
+            StepState.Failed => before with { Detail = $"{RollbackFailed} {told.Detail ?? "see its output"}" },
             _ => before,
         };
     }

@@ -55,8 +55,8 @@ internal sealed record StepProgress
     /// <summary>What of earlier steps is in place in its command; empty when nothing is.</summary>
     public ImmutableArray<NamedValue> Values { get; init; } = [];
 
-    /// <summary>Who answered it, if it is a manual step.</summary>
-    public string? AnsweredBy { get; init; }
+    /// <summary>Everyone who answered it in any attempt, if it is a manual step. What an earlier answer left behind may still be used.</summary>
+    public ImmutableArray<string> AnsweredBy { get; init; } = [];
 
     /// <summary>Whether what it needs of earlier steps is in place.</summary>
     public bool IsFilled { get; init; }

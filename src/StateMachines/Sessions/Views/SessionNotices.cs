@@ -127,6 +127,7 @@ internal static class SessionNotices
             if (open is not null)
             {
                 json.WriteString("step", open.Step.Name);
+                json.WriteNumber("question_id", seq);
                 if (open.Question.By is { } by) json.WriteString("answered_by", by);
                 if (open.Question.TimeoutSeconds is { } seconds) json.WriteString("expires_at", WireTime.Text(happened.At.AddSeconds(seconds)));
             }
@@ -134,7 +135,7 @@ internal static class SessionNotices
             if (happened is SessionFailed or SessionCompleted or SessionCancelled) Outcome(json, session);
             session.Origin?.Alert.WriteTo(json);
             json.WriteString("at", WireTime.Text(happened.At));
-            json.WriteString("link", $"/executions/{session.Id}");
+            json.WriteString("link", $"/executions/{session.Id}" + (open is null ? "" : $"?step={open.Step.Number}&question={seq}"));
             json.WriteEndObject();
         }
 

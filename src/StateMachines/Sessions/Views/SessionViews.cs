@@ -48,6 +48,7 @@ internal static class SessionViews
             Stopping = PauseWords.Pending(session),
             StoppedBy = StoppedBy(session),
             Directives = SessionMachine.Directives(session),
+            QuestionId = SessionMachine.OpenQuestion(session) is null ? null : session.PausedSeq,
         };
     }
 

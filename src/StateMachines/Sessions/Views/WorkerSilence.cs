@@ -17,7 +17,8 @@ internal static class WorkerSilence
         if (heard < Least) return null;
         var since = heard is { } silence ? $"silent for {Seconds(silence)}" : "without a connection";
         var left = lostAt - context.Now;
-        return $", which is {since}; unless it is back {(left > TimeSpan.Zero ? "within " + Seconds(left) : "now")}, {SessionMachine.AfterLoss(session, context)}";
+        var consequence = SessionMachine.AfterLoss(session, context, heard is null ? LossEvidence.Gone : LossEvidence.Silent);
+        return $", which is {since}; unless it is back {(left > TimeSpan.Zero ? "within " + Seconds(left) : "now")}, {consequence}";
     }
 
     private static string Seconds(TimeSpan time) => string.Create(CultureInfo.InvariantCulture, $"{Math.Ceiling(time.TotalSeconds):0} s");

@@ -1,0 +1,81 @@
+using System.Collections.Frozen;
+using System.IO.Enumeration;
+using System.Text.RegularExpressions;
+
+namespace Cavra.Actors.Sessions;
+
+/// <summary>
+/// Finds the files that a step's commands name. Only names count, not directories or machines, so a match errs on the safe side. A file that a
+/// program opens without being told its name cannot be found.
+/// </summary>
+internal static partial class StepFileNames
+{
+    /// <summary>Programs that write a file named by any of their operands.</summary>
+    private static readonly FrozenSet<string> Writers = FrozenSet.Create(
+        StringComparer.Ordinal,
+        "tee", "cp", "mv", "ln", "touch", "mkdir", "install", "dd", "rsync", "scp", "tar", "zip", "unzip", "split", "sponge", "sed", "sqlite3", "git");
+
+    /// <summary>Programs that read the current directory without naming a file.</summary>
+    private static readonly FrozenSet<string> Listers = FrozenSet.Create(StringComparer.Ordinal, "ls", "find", "du", "tree", "make", "rg");
+
+    /// <summary>Words that unrelated commands share and that name no file of theirs.</summary>
+    private static readonly FrozenSet<string> CommonWords = FrozenSet.Create(
+        StringComparer.Ordinal,
+        ".", "..", "null", "stdout", "stderr", "sh", "bash", "sudo", "echo", "printf", "cat", "set", "cd", "test", "true", "exit", "if", "then", "else",
+        "fi", "for", "in", "do", "done");
+
+    /// <summary>Names of the files and directories that the step may write.</summary>
+    public static IEnumerable<string> FindWritten(PlannedStep step)
+    {
+        if (step.Ask is not null) return [];
+        var names = new HashSet<string>(step.Keep.IsDefault ? [] : step.Keep.Select(GetName), StringComparer.Ordinal);
+        names.UnionWith(GetOutputFiles(step).Select(GetName));
+        foreach (var text in GetTexts(step))
+        {
+            names.UnionWith(Destination().Matches(text).Select(m => GetName(m.Groups["file"].Value)));
+            var words = GetWords(text).Select(GetName).ToList();
+            // The destination can be any word of these commands.
+            if (IndirectWrite().IsMatch(text) || words.Exists(Writers.Contains)) names.UnionWith(words.Where(word => !Writers.Contains(word)));
+        }
+
+        return names.Where(name => name.Length > 0 && !CommonWords.Contains(name));
+    }
+
+    /// <summary>One of <paramref name="written"/> that the step may read; null if there is none.</summary>
+    public static string? FindRead(PlannedStep step, IEnumerable<string> written)
+    {
+        if (step.Ask is not null) return null;
+        var words = GetTexts(step).SelectMany(GetWords).Concat(GetOutputFiles(step)).ToList();
+        var parts = words.SelectMany(word => word.Split('/')).ToHashSet(StringComparer.Ordinal);
+        var readsDirectory = words.Exists(word => word is "." or "./" || word.TrimEnd('/') == step.WorkingDirectory)
+            || (parts.Overlaps(Listers) && !words.Skip(1).Any(word => word.StartsWith('/')));
+        var patterns = parts.Where(part => part.AsSpan().ContainsAny('*', '?')).ToList();
+        return written.FirstOrDefault(name => readsDirectory || parts.Contains(name)
+            || patterns.Exists(pattern => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false)));
+    }
+
+    /// <summary>The step's commands. Values of earlier steps are in place as far as they are known.</summary>
+    private static IEnumerable<string> GetTexts(PlannedStep step) =>
+        new[] { step.Command, step.Rollback is { Ask: null } rollback ? rollback.Command : null, step.Preview?.Command }
+            .OfType<StepCommand>()
+            .Select(command => string.Join(' ', command.Argv));
+
+    private static IEnumerable<string> GetOutputFiles(PlannedStep step) =>
+        step.Outputs.IsDefault ? [] : step.Outputs.Select(output => output.File).OfType<string>();
+
+    private static IEnumerable<string> GetWords(string text) =>
+        Word().Matches(text).Select(m => m.Value).Where(word => word[0] != '-' && word != "?");
+
+    private static string GetName(string path) => path.TrimEnd('/').Split('/')[^1];
+
+    [GeneratedRegex("""[^\s'"`;|&<>(){}\[\]$=,:@\\]+""", RegexOptions.NonBacktracking)]
+    private static partial Regex Word();
+
+    [GeneratedRegex("""(>\|?\s*|\s(-[A-Za-z]*[oO]|-f|-out|--out[a-z-]*|--[a-z-]*file)[\s=]+)['"]?(?<file>[^\s'"`;|&<>()]+)""",
+        RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
+    private static partial Regex Destination();
+
+    /// <summary>A redirection to a variable, or a script that opens files.</summary>
+    [GeneratedRegex(@">\|?\s*[^\s;|&]*\$|\b(open|write[A-Za-z_]*)\s*\(", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
+    private static partial Regex IndirectWrite();
+}

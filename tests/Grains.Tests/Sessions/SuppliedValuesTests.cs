@@ -1,0 +1,94 @@
+using Cavra.Actors.Approvals;
+using Cavra.Actors.Sessions;
+using static Cavra.Actors.Grains.Sessions.SessionGiven;
+
+namespace Cavra.Actors.Grains.Sessions;
+
+/// <summary>The person who supplied a value cannot approve a command that derives from it.</summary>
+public class SuppliedValuesTests
+{
+    private static readonly AnswerStep Answer = new()
+    {
+        Actor = Operator,
+        StepNumber = 1,
+        Answer = "yes",
+        Values = ImmutableSortedDictionary<string, string>.Empty.Add("host", "web-2"),
+    };
+
+    [Fact]
+    public void Value_PassedThroughAnotherStep_CannotBeApprovedByItsSupplier()
+    {
+        var between = Script(2, "basename {{steps.up.host}}", "steps.up.host") with { Outputs = [new("name", null, null, null)] };
+        var play = new SessionPlay(Plan(Manual(Step(1)), between, Script(3, "kill {{steps.s2.name}}", "steps.s2.name")).GatedAt(3));
+        play.Ask(Answer);
+        play.Ready().Tell(play.Result() with { Outputs = [new("name", "web-2")] });
+        var vote = new DecideStep { Actor = Operator, StepNumber = 3, Approved = true };
+
+        var refusal = play.Try(vote).ShouldBeOfType<Decision.Refused>().Refusal;
+
+        (refusal.Code, refusal.Detail).ShouldBe(("self_approval", "step 3 depends on your answer to step 1, so another person must approve it"));
+        play.Try(vote with { Approved = false }).ShouldBeOfType<Decision.Ballot>();
+        play.Try(vote with { Actor = Operator with { Subject = "anna" } }).ShouldBeOfType<Decision.Ballot>();
+    }
+
+    [Theory]
+    [InlineData("steps.up.answer == 'yes'", true)]
+    [InlineData("steps.s2.exit_code == 0", true)]
+    [InlineData("steps['s2'].state == 'succeeded'", true)]
+    [InlineData("steps.exists(s, steps[s].state == 'failed')", true)]
+    [InlineData("steps.s3.exit_code == 0", false)]
+    public void Condition_ReadsTheAnswerOrAStepThatUsedIt_IsDerived(string when, bool isDerived)
+    {
+        var plan = Plan(
+            Manual(Step(1)), Script(2, "test -d {{steps.up.host}}", "steps.up.host"), Script(3, "uptime"), Step(4) with { Template = new() { When = when } });
+
+        IsDerived(plan).ShouldBe(isDerived);
+    }
+
+    [Theory]
+    [InlineData("echo {{steps.up.host}} > target", "kill $(cat target)", true)]
+    [InlineData("echo {{steps.up.host}} >>'/work/a.txt'", "xargs rm < ./a.txt", true)]
+    [InlineData("echo {{steps.up.host}} | tee out/list", "sh out/list", true)]
+    [InlineData("echo {{steps.up.host}} > a.conf", "cat *.conf", true)]
+    [InlineData("f=name; echo {{steps.up.host}} > $f", "cat name", true)]
+    [InlineData("touch {{steps.up.host}}", "kill $(ls)", true)]
+    [InlineData("curl -so page {{steps.up.host}}", "sh page", true)]
+    [InlineData("echo {{steps.up.host}} > target", "cat other", false)]
+    [InlineData("ping {{steps.up.host}} > /dev/null 2>&1", "echo 1 > /dev/null", false)]
+    [InlineData("systemctl restart {{steps.up.host}}", "systemctl restart nginx", false)]
+    public void File_WrittenWithTheValue_CarriesItToStepsThatNameTheFile(string writer, string reader, bool isDerived) =>
+        IsDerived(Plan(Manual(Step(1)), Script(2, writer, "steps.up.host"), Script(3, reader))).ShouldBe(isDerived);
+
+    [Fact]
+    public void File_CopiedAndReadByARollback_StillCarriesTheValue()
+    {
+        var last = Script(4, "uptime") with { Rollback = new(new() { Argv = ["sh", "copy"] }, 30, []) };
+
+        IsDerived(Plan(Manual(Step(1)), Script(2, "echo {{steps.up.host}} > a", "steps.up.host"), Script(3, "cp a copy"), last)).ShouldBeTrue();
+    }
+
+    [Fact]
+    public void Answer_FeedsAStepThatThePersonApprovedInAdvance_IsRefused()
+    {
+        var plan = Plan(Step(1), Manual(Step(2)), Script(3, "echo {{steps.up.host}} > target", "steps.up.host"), Script(4, "kill $(cat target)"));
+        var play = new SessionPlay(plan.GatedOver(1, 1, 4)).Ready().Vote(approved: true, by: "anna").Succeed();
+        play.It.Approvals[0].State.ShouldBe(ApprovalState.Approved);
+        var answer = Answer with { StepNumber = 2 };
+
+        play.Try(answer with { Actor = Operator with { Subject = "anna" } }).ShouldBeOfType<Decision.Refused>().Refusal.Code.ShouldBe("self_approval");
+        play.Try(answer).ShouldBeOfType<Decision.Accepted>();
+    }
+
+    private static bool IsDerived(SessionPlan plan) => SuppliedValues.FindDerived(plan, new HashSet<int> { 1 }, [plan.Steps.Length]) is not null;
+
+    private static PlannedStep Script(int number, string text, params string[] needs)
+    {
+        var command = new StepCommand { Argv = [text], Shell = true };
+        return Step(number) with
+        {
+            StepId = $"s{number}",
+            Command = command,
+            Template = needs.Length == 0 ? null : new() { Command = command, Needs = [.. needs] },
+        };
+    }
+}
