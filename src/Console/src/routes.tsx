@@ -49,7 +49,7 @@ const compare = createRoute({
 const session = createRoute({
   getParentRoute: () => root,
   path: '/executions/$id',
-  validateSearch: reading({ tab: text, step: whole, host: text, line: whole, event: whole, at: whole }),
+  validateSearch: reading({ tab: text, step: whole, host: text, line: whole, event: whole, at: whole, question: whole }),
   component: lazyRouteComponent(() => patiently(() => import('./workspace/WorkspacePage')), 'WorkspacePage'),
 })
 

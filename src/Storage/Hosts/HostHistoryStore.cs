@@ -15,7 +15,8 @@ internal sealed class HostHistoryStore(DatabaseReads database) : IHostHistory
         SELECT h.session_id, s.ticket_id, s.runbook_id, s.requested_by, s.environment, h.step_number, t.name, h.attempt, h.at, h.state, h.outcome, h.reason,
             h.exit_code, h.execution_ms, h.detail
         FROM host_history h JOIN execution_sessions s USING (session_id) JOIN execution_steps t USING (session_id, step_number)
-        WHERE h.tenant_id = $1 AND h.host = $2 AND (NOT $3 OR h.state = 'failed')
+        WHERE h.tenant_id = $1 AND h.host = $2
+            AND (NOT $3 OR h.state = 'failed' OR (h.state = 'rolled_back' AND h.outcome <> 'succeeded') OR h.detail LIKE 'its rollback failed:%')
             AND ($4::timestamptz IS NULL OR (h.at, h.session_id, h.step_number, h.attempt) < ($4, $5, $6, $7))
         ORDER BY h.at DESC, h.session_id DESC, h.step_number DESC, h.attempt DESC LIMIT $8
         """;

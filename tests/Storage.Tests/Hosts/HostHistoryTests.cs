@@ -38,6 +38,20 @@ public sealed class HostHistoryTests(StorageFixture fixture) : IClassFixture<Sto
     }
 
     [Fact]
+    public async Task OnlyFailures_IncludesAFailureThatWasRolledBack()
+    {
+        var created = Create(NewSession());
+        await fixture.Storage.Journal.Append(created);
+        var undone = new HostProgress { Host = "db-1", State = StepState.RolledBack, Outcome = StepOutcome.Failed, ExitCode = 1 };
+        var healthy = undone with { Host = "db-2", Outcome = StepOutcome.Succeeded, ExitCode = 0 };
+
+        await fixture.Storage.Journal.Append(After(created) with { Hosts = [new(1, 1, Noon, undone), new(1, 1, Noon, healthy)] });
+
+        (await Read("db-1", onlyFailed: true)).Items.ShouldHaveSingleItem().ExitCode.ShouldBe(1);
+        (await Read("db-2", onlyFailed: true)).Items.ShouldBeEmpty();
+    }
+
+    [Fact]
     public async Task PastItsTime_Sweep_RemovesIt()
     {
         await fixture.ScalarAsync("""

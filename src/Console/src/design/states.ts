@@ -57,6 +57,17 @@ const unknownLook: StateLook = { word: 'Unknown', icon: 'unknown', tone: 'calm' 
 
 export const lookOf = (looks: Record<string, StateLook>, state: string): StateLook => looks[state] ?? { ...unknownLook, word: plain(state) }
 
+/** Whether a step failed on a host, even if it was rolled back there afterwards. */
+export const hasFailed = (host: { state: string; outcome?: string | null | undefined }): boolean =>
+  host.state === 'failed' || (host.state === 'rolled_back' && (host.outcome === 'failed' || host.outcome === 'unknown'))
+
+/** The look of a step on one host. A rollback does not hide that it failed there. */
+export const hostResultLook = (host: Parameters<typeof stepLook>[0]): StateLook => {
+  if (host.state !== 'rolled_back' || !hasFailed(host)) return stepLook(host)
+  const failed = stepLook({ ...host, state: 'failed' })
+  return { ...failed, word: `${failed.word}, rolled back` }
+}
+
 /** A step whose worker was lost may have run or not, and one that was rejected has not; neither must look like an ordinary failure. */
 export const stepLook = (step: { state: string; outcome?: string | null | undefined; reason?: string | null | undefined }): StateLook =>
   step.state === 'failed' && step.reason === 'rejected' ? rejected : lookOf(stepLooks, step.state === 'failed' && step.outcome === 'unknown' ? 'unknown' : step.state)

@@ -4,11 +4,12 @@ import { usePages } from '../api/pages'
 import { get } from '../api/request'
 import type { HostStep } from '../api/wire'
 import { Mark } from '../design/Mark'
-import { plain, stepLook } from '../design/states'
+import { hasFailed, hostResultLook, plain } from '../design/states'
 import { type Column, Table } from '../design/Table'
 import { duration } from '../design/text'
 import { Ago } from '../design/Time'
 import { More } from '../shell/ListPage'
+import { beyondExit } from '../workspace/failure'
 import { UserText } from '../workspace/UserText'
 
 /** What steps did on a host within 30 days, and how it went. */
@@ -35,8 +36,13 @@ export function HostHistory({ name }: { name: string }) {
   )
 }
 
+function describeFailure(step: HostStep): string {
+  const exit = step.exit_code ? `exit ${step.exit_code}` : undefined
+  return [exit, beyondExit(step.detail)].filter(Boolean).join(': ') || (step.detail ?? plain(step.reason ?? 'failed'))
+}
+
 const columns: Column<HostStep>[] = [
-  { name: 'Result', className: 'state', cell: (s) => <Mark look={stepLook(s)} /> },
+  { name: 'Result', className: 'state', cell: (s) => <Mark look={hostResultLook(s)} /> },
   {
     name: 'Step',
     cell: (s) => (
@@ -47,9 +53,9 @@ const columns: Column<HostStep>[] = [
         <div className="small muted">
           <UserText>{s.ticket_id}</UserText> · {s.runbook_id}
         </div>
-        {s.state === 'failed' && (
+        {(hasFailed(s) || s.detail?.startsWith('its rollback failed:')) && (
           <div className="small tone-bad">
-            {s.detail ? <UserText>{s.detail}</UserText> : s.exit_code !== null ? `exit ${s.exit_code}` : plain(s.reason ?? 'failed')}
+            <UserText>{describeFailure(s)}</UserText>
           </div>
         )}
       </>

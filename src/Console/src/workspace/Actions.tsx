@@ -7,7 +7,7 @@ import { Menu } from '../design/Menu'
 import { confirm } from '../shell/confirm'
 import { useOffered } from '../shell/doing'
 import { OpenHolder } from './Holder'
-import { hostsOfRun } from './hosts'
+import { findRerunHosts, type StepTarget } from './hosts'
 import { actionsOf } from './runActions'
 
 /** What an operator most likely does next to the run in its present state; the rest is in a menu. */
@@ -45,14 +45,15 @@ export function Actions({ session, wait }: { session: Session; wait: Why | undef
 
 /** After a rollout that did not do all: the same run on those hosts alone, where the runbook takes hosts. */
 function AgainOnSome({ session }: { session: Session }) {
-  const hosts = hostsOfRun(session)
-  const [failed, left] = [hosts.filter((h) => h.group === 'failed'), hosts.filter((h) => h.group === 'failed' || h.group === 'open')]
-  const runbook = useRunbook(hosts.length > 1 && left.length > 0 ? session.runbook_id : undefined).data
-  if (left.length === 0 || left.length === hosts.length || runbook?.runbook.inputs?.filter((i) => i.type === 'hosts').length !== 1) return null
-  const some = failed.length > 0 ? failed : left
+  const isPartial = findRerunHosts(session, []).remaining.length > 0
+  const runbook = useRunbook(isPartial ? session.runbook_id : undefined).data?.runbook
+  if (!isPartial || runbook?.inputs?.filter((i) => i.type === 'hosts').length !== 1) return null
+  const sections = Object.values(runbook).filter(Array.isArray).flat() as StepTarget[]
+  const { all, failed, remaining } = findRerunHosts(session, sections)
+  if (all.length < 2 || remaining.length === 0) return null
   return (
-    <Link to="/executions/new" search={{ again: session.session_id, runbook: session.runbook_id, hosts: some.map((h) => h.host).join(', ') }} className="button small">
-      {failed.length > 0 ? 'Only the failed hosts' : 'Only the hosts that are left'}
+    <Link to="/executions/new" search={{ again: session.session_id, runbook: session.runbook_id, hosts: remaining.join(', ') }} className="button small">
+      {failed.length === remaining.length ? 'Only the failed hosts' : 'Only the hosts that are left'}
     </Link>
   )
 }

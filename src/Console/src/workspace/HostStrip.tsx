@@ -44,11 +44,13 @@ export function HostStrip({ session, chosen, onChoose }: Props) {
 
 function Cell({ host, over, chosen, onChoose }: { host: RunHost; over: boolean; chosen: boolean; onChoose: Props['onChoose'] }) {
   const look = lookOf(stepLooks, hostGroups[host.group].look)
-  const word = `${wordOf(host.group, over)}${host.steps > 1 ? `, ${host.done} of ${host.steps} steps done` : ''}`
+  const failure = [host.failure?.exit_code ? `exit ${host.failure.exit_code}` : '', host.failure?.state === 'rolled_back' ? 'rolled back' : ''].filter(Boolean).join(', ')
+  const word = `${wordOf(host.group, over)}${failure && `, ${failure}`}${host.steps > 1 ? `, ${host.done} of ${host.steps} steps done` : ''}`
   return (
     <button type="button" className={`host-cell tone-${look.tone}`} data-state={host.group} aria-pressed={chosen} title={`${host.host}: ${word}`} onClick={() => onChoose(host.host, host.at)}>
       <Icon name={look.icon} size={13} />
       <span>{host.host}</span>
+      {failure && <small aria-hidden>{failure}</small>}
       {host.done > 0 && host.done < host.steps && (
         <small className="faint" aria-hidden>
           {host.done}/{host.steps}

@@ -10,8 +10,32 @@ import { Markdown } from '../design/Markdown'
 import { toast } from '../shell/toasts'
 import { UserText } from './UserText'
 
+/**
+ * The open question. If it is not the one that the person came for, or it replaced the one on screen, they have to open it first, so that a click
+ * meant for one question never answers another.
+ */
+export function Question({ session, step, linked }: { session: Session; step: Step; linked: number | undefined }) {
+  const id = String(session.question_id ?? `${step.step_number} ${isUndone(step)}`)
+  const [opened, setOpened] = useState(linked === undefined ? id : String(linked))
+  const [answered, setAnswered] = useState<string>()
+  if (id !== opened && answered === opened) setOpened(id)
+  if (id === opened) return <AnswerForm key={id} session={session} step={step} onAnswered={() => setAnswered(id)} />
+  return (
+    <section className="approval question" aria-label="Question">
+      <p role="status">
+        The earlier question is closed. {isUndone(step) ? 'The rollback of step' : 'Step'} {step.step_number} asks a new one: <UserText>{step.name}</UserText>
+      </p>
+      <div className="row">
+        <button type="button" className="button" onClick={() => setOpened(id)}>
+          Show the new question
+        </button>
+      </div>
+    </section>
+  )
+}
+
 /** What a person is to look at, do or decide, with the answers as buttons. */
-export function Question({ session, step }: { session: Session; step: Step }) {
+function AnswerForm({ session, step, onAnswered }: { session: Session; step: Step; onAnswered: () => void }) {
   const ask = step.ask!
   const me = useMe()
   const run = useCommands()
@@ -24,7 +48,9 @@ export function Question({ session, step }: { session: Session; step: Step }) {
     setProblem(null)
     const given = Object.fromEntries(Object.entries(values).filter(([, text]) => text !== ''))
     try {
-      await run.answer(session.session_id, { step_number: step.step_number, notes: notes.trim() || undefined, ...('answer' in answer ? { values: given } : {}), ...answer })
+      const question = { step_number: step.step_number, question_id: session.question_id ?? undefined }
+      await run.answer(session.session_id, { ...question, notes: notes.trim() || undefined, ...('answer' in answer ? { values: given } : {}), ...answer })
+      onAnswered()
       toast('ok', 'completed', 'Answered.')
     } catch (e) {
       setProblem(e instanceof Error ? e.message : String(e))
@@ -57,8 +83,9 @@ export function Question({ session, step }: { session: Session; step: Step }) {
           <Field label="Notes" hint="Kept with the answer; needed for Could not" lines value={notes} onChange={setNotes} />
           <Wrong>{problem}</Wrong>
           <div className="row wrap">
+            {/* The second click of a double click could land on the next question. */}
             {(ask.answers.length > 0 ? ask.answers : ['done']).map((answer) => (
-              <button key={answer} type="button" className="button primary" disabled={busy} onClick={() => void send({ answer })}>
+              <button key={answer} type="button" className="button primary" disabled={busy} onClick={(click) => click.detail < 2 && void send({ answer })}>
                 <UserText>{answer}</UserText>
               </button>
             ))}

@@ -86,7 +86,7 @@ function ManyHosts({ hosts, over, chosen, onChoose }: { hosts: readonly StepHost
 }
 
 function HostRow({ host, over, chosen, onChoose }: { host: StepHost; over: boolean; chosen: boolean; onChoose: Props['onChoose'] }) {
-  const bad = groupOf(host) === 'failed' || (host.state === 'rolled_back' && host.outcome !== 'succeeded')
+  const bad = groupOf(host) === 'failed'
   return (
     <button type="button" className="host" data-host={host.host} data-state={host.state} aria-pressed={chosen} title="Show the output of this host alone" onClick={() => onChoose(host.host)}>
       <span className="row wrap">

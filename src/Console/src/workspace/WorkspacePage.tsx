@@ -1,6 +1,6 @@
 import { getRouteApi } from '@tanstack/react-router'
 import { useEffect, useMemo, useRef, useState } from 'react'
-import { isUndone, live, openApproval, openQuestion, useFlags, useSession } from '../api/queries'
+import { live, openApproval, openQuestion, useFlags, useSession } from '../api/queries'
 import type { Session } from '../api/shapes'
 import { Tabs } from '../design/Tabs'
 import { lookOf, sessionLooks } from '../design/states'
@@ -68,7 +68,7 @@ interface Props {
 }
 
 function Workspace({ session, now, stream, problem, busy }: Props) {
-  const { tab: wanted, at: asked, step, host, event, line } = route.useSearch()
+  const { tab: wanted, at: asked, step, host, event, line, question: linkedQuestion } = route.useSearch()
   const navigate = route.useNavigate()
   const flags = useFlags().data?.items
   const plain = flags?.find((f) => f.name === 'ui.task_workspace.enabled')?.enabled === false
@@ -128,7 +128,7 @@ function Workspace({ session, now, stream, problem, busy }: Props) {
       {!plain && <TimeSlider now={now} stream={stream} at={at} />}
       {asked !== undefined && <PastNote at={asked} past={past} now={now} problem={problem} whole={tab === 'events' || tab === 'evidence'} />}
       {approval && <ApprovalBanner key={approval.approval_id} session={now} approval={approval} />}
-      {question && <Question key={`${question.step_number} ${isUndone(question)}`} session={now} step={question} />}
+      {question && <Question key={now.session_id} session={now} step={question} linked={linkedQuestion} />}
       {at === undefined && <Waiting wait={wait} />}
       <HostStrip
         session={session}

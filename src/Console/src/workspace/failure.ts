@@ -1,5 +1,5 @@
 import type { Session, SessionEvent, Step, StepHost } from '../api/shapes'
-import { plain } from '../design/states'
+import { hasFailed, plain } from '../design/states'
 import { spans } from './ansi'
 import type { Log } from './log'
 
@@ -23,8 +23,7 @@ export const mayUndo = (s: Step): boolean =>
 export const isStopped = ({ event, payload }: SessionEvent): boolean => event === 'execution.step.failed' && payload['reason'] === 'cancelled' && payload['outcome'] !== 'unknown'
 
 /** Hosts on which a step went wrong, also those that were rolled back since. */
-export const failedHosts = (step: Pick<Step, 'hosts'>): StepHost[] =>
-  (step.hosts ?? []).filter((h) => h.state === 'failed' || (h.state === 'rolled_back' && h.outcome !== 'succeeded'))
+export const failedHosts = (step: Pick<Step, 'hosts'>): StepHost[] => (step.hosts ?? []).filter(hasFailed)
 
 /** How a step failed, in as few words as it takes: `exit 1`, `timeout`. */
 export function failureText(step: Pick<Step, 'reason' | 'exit_code'> & Partial<Pick<Step, 'hosts'>>): string {
@@ -43,7 +42,7 @@ export function explanation(step: Step): string | undefined {
 /** The line of the output that says why a step failed; -1 when none does. */
 export const errorLine = (log: Log, step: Step): number => log.findError(step.step_number, step.attempt, failedHosts(step).map((h) => h.host))
 
-const beyondExit = (detail: string | null | undefined) => detail?.replace(/^exit code \d+, expected 0(: )?/, '').trim() || undefined
+export const beyondExit = (detail: string | null | undefined) => detail?.replace(/^exit code \d+, expected 0(: )?/, '').trim() || undefined
 
 /** A line without its colours. */
 export const plainLine = (line: string): string =>

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Session, SessionEvent, StepHost } from '../api/shapes'
-import { hostNames, hostsOfRun, hostsText, sorted, withHosts } from './hosts'
+import { findRerunHosts, hostNames, hostsOfRun, hostsText, sorted, withHosts } from './hosts'
 
 const host = (name: string, state: StepHost['state'], more: Partial<StepHost> = {}): StepHost => ({ host: name, state, outcome: null, reason: null, exit_code: null, execution_ms: null, detail: null, outputs: [], kept_files: [], ...more })
 const session = (hosts: StepHost[]) => ({ session_id: 1, last_event_seq: 10, steps: [{ step_number: 1, hosts }, { step_number: 2 }] }) as unknown as Session
@@ -58,5 +58,26 @@ describe('the hosts of a run', () => {
   it('are named in few words', () => {
     expect(hostNames(many.slice(0, 2))).toBe('web-1 and web-2')
     expect(hostNames(many)).toBe('web-1, web-2, web-3 and 997 more')
+  })
+})
+
+describe('a rollout that was rolled back', () => {
+  const step = (step_number: number, name: string, hosts: StepHost[]) => ({ step_number, name, state: 'rolled_back', hosts })
+  const run = {
+    steps: [
+      step(1, 'Drain', [host('lb-1', 'rolled_back', { outcome: 'succeeded' })]),
+      step(2, 'Deploy', [host('web-1', 'rolled_back', { outcome: 'succeeded' }), host('web-2', 'rolled_back', { outcome: 'failed', exit_code: 1 }), host('web-3', 'pending')]),
+    ],
+  } as unknown as Session
+  it('still shows where it failed, with the exit code', () => {
+    expect(hostsOfRun(run).map((h) => [h.group, h.failure?.exit_code])).toEqual([['rolled_back', undefined], ['rolled_back', undefined], ['failed', 1], ['open', undefined]])
+  })
+  it('is rerun on failed, rolled-back and untouched hosts, but not on the hosts of fixed steps', () => {
+    const found = findRerunHosts(run, [{ name: 'Drain', hosts: ['role=lb'] }, { name: 'Deploy', hosts: ['{{inputs.hosts}}'] }])
+    expect([found.remaining, found.failed]).toEqual([['web-1', 'web-2', 'web-3'], ['web-2']])
+  })
+  it('is rerun on hosts that got only some of the steps', () => {
+    const half = { steps: [step(1, 'A', [host('web-1', 'succeeded'), host('web-2', 'succeeded')]), step(2, 'B', [host('web-1', 'succeeded'), host('web-2', 'pending')])] }
+    expect(findRerunHosts(half as unknown as Session, []).remaining).toEqual(['web-2'])
   })
 })

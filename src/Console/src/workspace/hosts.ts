@@ -1,5 +1,5 @@
 import type { Session, SessionEvent, StepHost } from '../api/shapes'
-import { stepLook, type StateLook } from '../design/states'
+import { hasFailed, hostResultLook, type StateLook } from '../design/states'
 
 /** More than these are not listed one by one: their numbers come first, and the list shows what is in sight. */
 export const mostListed = 20
@@ -26,7 +26,8 @@ export function withHosts(session: Session, events: readonly SessionEvent[]): Se
 
 /** A rollback changes a host's state only when it went well, as the API has it too. */
 function undone(before: StepHost, told: StepHost): StepHost {
-  if (told.state === 'succeeded') return { ...before, state: 'rolled_back', detail: null }
+  const explainsFailure = before.state === 'failed' && !before.detail?.startsWith('its rollback failed:')
+  if (told.state === 'succeeded') return { ...before, state: 'rolled_back', detail: explainsFailure ? before.detail : null }
   return told.state === 'failed' ? { ...before, detail: `its rollback failed: ${told.detail ?? 'see its output'}` } : before
 }
 
@@ -42,7 +43,7 @@ export const hostGroups: Record<HostGroup, { word: string; look: string }> = {
 }
 
 export const groupOf = (host: StepHost): HostGroup =>
-  host.state === 'failed' || host.state === 'running' || host.state === 'rolled_back' || host.state === 'succeeded' ? host.state : 'open'
+  hasFailed(host) ? 'failed' : host.state === 'running' || host.state === 'rolled_back' || host.state === 'succeeded' ? host.state : 'open'
 
 export function countHosts(hosts: readonly StepHost[]): Record<HostGroup, number> {
   const counts = { failed: 0, running: 0, rolled_back: 0, open: 0, succeeded: 0 }
@@ -75,7 +76,7 @@ export function sorted(hosts: readonly StepHost[], text: string, group: HostGrou
     .map((h) => h.host)
 }
 
-export const hostLook = (host: StepHost, over: boolean): StateLook => (groupOf(host) === 'open' ? { word: over ? 'Not begun' : 'To go', icon: 'pending', tone: 'calm' } : stepLook(host))
+export const hostLook = (host: StepHost, over: boolean): StateLook => (groupOf(host) === 'open' ? { word: over ? 'Not begun' : 'To go', icon: 'pending', tone: 'calm' } : hostResultLook(host))
 
 /** A host of a run, over all steps that act on it. */
 export interface RunHost {
@@ -86,6 +87,8 @@ export interface RunHost {
   steps: number
   /** The step at which it stands. */
   at: number
+  /** How that step ended there, if it failed. */
+  failure?: StepHost | undefined
 }
 
 /**
@@ -103,10 +106,39 @@ export function hostsOfRun(session: Pick<Session, 'steps'>): RunHost[] {
       known.steps++
       if (group === 'succeeded') known.done++
       if (group === 'succeeded' || (group === 'open' && (step.step_number > last || known.group !== 'succeeded'))) continue
-      Object.assign(known, { group, at: step.step_number })
+      if (group === 'rolled_back' && known.group === 'failed') continue
+      Object.assign(known, { group, at: step.step_number, failure: group === 'failed' ? one : undefined })
     }
   for (const host of found.values()) if (host.done === 0 && host.group === 'succeeded') host.group = 'open'
   return [...found.values()]
+}
+
+/** The part of a runbook's step that says where it acts. */
+export interface StepTarget {
+  name?: string
+  hosts?: unknown
+  steps?: readonly StepTarget[]
+}
+
+/** Names of the steps that act on hosts which the runbook names itself, such as a load balancer. */
+const findFixedSteps = (steps: readonly StepTarget[]): string[] =>
+  steps.flatMap((s) => [...(s.name && s.hosts && !JSON.stringify(s.hosts).includes('{{') ? [s.name] : []), ...findFixedSteps(s.steps ?? [])])
+
+/**
+ * The hosts for a rerun. `remaining` are all on which the run is not complete: failed, rolled back, half done or not begun. Hosts that only fixed
+ * steps act on are left out, because they do not belong in the runbook's input.
+ */
+export function findRerunHosts(session: Pick<Session, 'steps'>, runbookSteps: readonly StepTarget[]): { all: string[]; failed: string[]; remaining: string[] } {
+  const fixed = findFixedSteps(runbookSteps)
+  const steps = session.steps.filter((s) => !fixed.some((name) => s.name === name || s.name.startsWith(`${name} (`)))
+  // A step is also skipped on a host that failed earlier, which then counts through that failure.
+  const results = steps.filter((s) => s.state !== 'skipped').flatMap((s) => s.hosts ?? [])
+  const all = [...new Set(results.map((h) => h.host))]
+  const select = (test: (host: StepHost) => boolean) => {
+    const found = new Set(results.filter(test).map((h) => h.host))
+    return all.filter((host) => found.has(host))
+  }
+  return { all, failed: select(hasFailed), remaining: select((h) => h.state !== 'succeeded') }
 }
 
 const mostNamed = 4
