@@ -184,6 +184,13 @@ public sealed record PlannedStep
     /// <summary>The account that its command gets on its hosts, by the program that each host names. Null: the account that logs in.</summary>
     [Id(40), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Become { get; init; }
+
+    /// <summary>
+    /// Whether the worker restricts the step to reading, for example with a read-only transaction. It only removes permissions, so it is not part
+    /// of the step's digest.
+    /// </summary>
+    [Id(53), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool EnforceReadOnly { get; init; }
 }
 
 /// <summary>A rollback command.</summary>

@@ -1,81 +1,97 @@
+using Cavra.Actors.Commands.Sql;
+
 namespace Cavra.Actors.Commands;
 
-/// <summary>Finds the SQL in the arguments of database clients.</summary>
+/// <summary>Finds the SQL in the arguments of database clients, with any options, so that policy rules can match it.</summary>
 internal static class SqlArguments
 {
     private static readonly HashSet<string> None = [];
+
+    private static readonly Syntax Psql = new(SqlDialect.Postgres, 'c', "dfFhLopPRTUv", ["command"], ["file"]);
+    private static readonly Syntax MySql = new(SqlDialect.MySql, 'e', "DhpPSu#", ["execute", "init-command", "init-command-add"], []);
+    private static readonly Syntax ClickHouse = new(SqlDialect.MySql, 'q', "dfhu", ["query"], ["queries-file"]);
+    private static readonly Syntax Sqlite = new(SqlDialect.Sqlite, '\0', "", ["cmd"], ["init"]);
 
     /// <summary>The kinds of statement given to a client; <paramref name="hidden"/> says why when some cannot be seen.</summary>
     public static IReadOnlySet<string> Find(string program, IReadOnlyList<ShellWord> arguments, bool inScript, out string? hidden)
     {
         hidden = null;
-        var (shortName, longName, file) = program switch
-        {
-            "psql" => ('c', "--command", 'f'),
-            "mysql" or "mariadb" => ('e', "--execute", '\0'),
-            "clickhouse-client" => ('q', "--query", '\0'),
-            "sqlite3" => ('\0', "-cmd", '\0'),
-            _ => ('\0', "", '\0'),
-        };
-        if (longName.Length == 0)
+        if (FindSyntax(program) is not { } syntax)
             return None;
-        var kinds = new HashSet<string>(StringComparer.Ordinal);
-        var seen = false;
-        for (var i = 0; i < arguments.Count; i++)
-        {
-            var text = arguments[i].Text;
-            if (Value(arguments, ref i, shortName, longName) is { } sql)
-            {
-                seen = true;
-                if (sql.Dynamic)
-                    hidden = "SQL is computed when it runs";
-                SqlStatements.Collect(sql.Text, kinds, program is "mysql" or "mariadb" or "clickhouse-client");
-            }
-            else if (file != '\0' && (text.StartsWith("-" + file, StringComparison.Ordinal) || text.StartsWith("--file", StringComparison.Ordinal)))
-            {
-                hidden = "SQL is read from a file";
-            }
-            else if (text is "-l" or "--list" or "--version" or "-V" or "--help" or "-?")
-            {
-                seen = true;
-            }
-            else if (program == "sqlite3" && i > 0 && !text.StartsWith('-'))
-            {
-                seen = true;
-                SqlStatements.Collect(text, kinds);
-            }
-        }
-
-        if (!seen && inScript)
+        var texts = FindTexts(program, arguments);
+        if (arguments.Any(a => syntax.ReadOption(a.Text).Kind == OptionKind.File))
+            hidden = "SQL is read from a file";
+        if (texts.Exists(text => text.Dynamic))
+            hidden = "SQL is computed when it runs";
+        if (texts.Count == 0 && inScript && !arguments.Any(a => a.Text is "-l" or "--list" or "--version" or "-V" or "--help" or "-?"))
             hidden ??= "SQL is read from the input";
+        var kinds = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var text in texts)
+            SqlStatements.Collect(text.Text, syntax.Dialect, kinds);
+        // The mysql client joins its -e arguments, so a statement or a string can span several of them.
+        if (syntax == MySql && texts.Count > 1)
+            SqlStatements.Collect(ShellWord.Join(texts).Text, syntax.Dialect, kinds);
         return kinds;
     }
 
-    private static ShellWord? Value(IReadOnlyList<ShellWord> arguments, ref int index, char shortName, string longName)
+    /// <summary>Finds every argument, or part of one, that the client may run as SQL.</summary>
+    public static List<ShellWord> FindTexts(string program, IReadOnlyList<ShellWord> arguments)
     {
-        var word = arguments[index];
-        if (word.Text.StartsWith(longName + "=", StringComparison.Ordinal))
-            return word with { Text = word.Text[(longName.Length + 1)..] };
-        // Short options may be joined (-Atc) and may carry the value (-cSELECT).
-        var at = shortName != '\0' && word.Text.Length > 1 && word.Text[0] == '-' && word.Text[1] != '-' ? ShortOption(word.Text, shortName) : -1;
-        if (at > 0 && at + 1 < word.Text.Length)
-            return word with { Text = word.Text[(at + 1)..] };
-        if ((at > 0 || word.Text == longName) && index + 1 < arguments.Count)
-            return arguments[++index];
-        return null;
-    }
-
-    /// <summary>Position of the option among joined flags; letters of psql and mysql that take a value end the search.</summary>
-    private static int ShortOption(string text, char name)
-    {
-        for (var i = 1; i < text.Length; i++)
+        var texts = new List<ShellWord>();
+        var syntax = FindSyntax(program);
+        for (var i = 0; syntax is not null && i < arguments.Count; i++)
         {
-            if (text[i] == name)
-                return i;
-            if (text[i] is 'd' or 'f' or 'F' or 'h' or 'L' or 'o' or 'p' or 'P' or 'R' or 'T' or 'U' or 'v' or 'u' or 'D' or 'S')
-                return -1;
+            var word = arguments[i];
+            var (option, value) = syntax.ReadOption(word.Text);
+            if (option == OptionKind.Sql && value is not null)
+                texts.Add(word with { Text = value });
+            else if (option == OptionKind.Sql && i + 1 < arguments.Count)
+                texts.Add(arguments[i + 1]);
+            else if (syntax == Sqlite && i > 0 && !word.Text.StartsWith('-'))
+                texts.Add(word with { Dynamic = false }); // A computed operand is usually the database file.
         }
 
-        return -1;
+        return texts;
+    }
+
+    private static Syntax? FindSyntax(string program) => program switch
+    {
+        "psql" => Psql,
+        "mysql" or "mariadb" => MySql,
+        "clickhouse-client" => ClickHouse,
+        "sqlite3" => Sqlite,
+        _ => null,
+    };
+
+    private enum OptionKind
+    {
+        Other,
+        Sql,
+        File,
+    }
+
+    /// <param name="SqlLetter">The short option that takes SQL.</param>
+    /// <param name="ValueLetters">Other short options that take a value, which ends a group such as <c>-Atc</c>.</param>
+    private sealed record Syntax(SqlDialect Dialect, char SqlLetter, string ValueLetters, string[] SqlOptions, string[] FileOptions)
+    {
+        /// <summary>Classifies an argument, and returns the option's value if the same argument holds it.</summary>
+        public (OptionKind Kind, string? Value) ReadOption(string argument)
+        {
+            if (argument is ['-', '-', _, ..] || (Dialect == SqlDialect.Sqlite && argument is ['-', _, ..]))
+                return ReadLongOption(argument.TrimStart('-').Split('=', 2));
+            var at = argument.StartsWith('-') ? argument.AsSpan().IndexOfAny(ValueLetters + SqlLetter) : -1;
+            return at < 0 ? (OptionKind.Other, null)
+                : argument[at] == SqlLetter ? (OptionKind.Sql, at + 1 < argument.Length ? argument[(at + 1)..] : null)
+                : (argument[at] == 'f' && Dialect == SqlDialect.Postgres ? OptionKind.File : OptionKind.Other, null);
+        }
+
+        /// <summary>The clients accept abbreviations. MySQL also accepts underscores and the prefix <c>loose-</c>.</summary>
+        private (OptionKind Kind, string? Value) ReadLongOption(string[] parts)
+        {
+            var name = parts[0].Replace('_', '-').Replace("loose-", "", StringComparison.Ordinal);
+            bool IsAbbreviated(string option) => name.Length > 1 && option.StartsWith(name, StringComparison.OrdinalIgnoreCase);
+            return (SqlOptions.Any(IsAbbreviated) ? OptionKind.Sql : FileOptions.Any(IsAbbreviated) ? OptionKind.File : OptionKind.Other,
+                parts.ElementAtOrDefault(1));
+        }
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Cavra.Actors.Commands;
+using Cavra.Actors.Commands.Sql;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy;
@@ -16,8 +17,6 @@ public static class ReadingProof
         [":", "cd", "export", "set", "unset", "exit", "return", "break", "continue", "shift", "read", "local", "readonly", "umask", "wait", "getopts", "times",
             "type", "hash", "jobs", "pwd", "declare", "typeset", "let", "mapfile", "readarray", "shopt", "pushd", "popd", "dirs"],
         StringComparer.Ordinal);
-
-    private static readonly FrozenSet<string> DatabaseClients = FrozenSet.ToFrozenSet(["psql", "mysql", "mariadb", "sqlite3"], StringComparer.Ordinal);
 
     /// <summary>Whether the step, its rollback and its preview are all proven to only read.</summary>
     public static bool Holds(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
@@ -70,6 +69,6 @@ public static class ReadingProof
         { Origin: CommandOrigin.Script } when OfTheShell.Contains(command.Path) || facts.Functions.Contains(command.Path) => true,
         _ => command.Reads
             && RuleMatching.IsTrusted(data, command.Path)
-            && (!DatabaseClients.Contains(command.Program) || command.Arguments.All(a => SqlFunctions.OnlyCompute(a.Text))),
+            && SqlClient.Find(command.Program)?.IsReadOnly(command.Arguments) != false,
     };
 }

@@ -3,6 +3,7 @@ using Cavra.Actors.Plans;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sandbox;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.StepConnectors;
 using Cavra.Actors.StepData;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Sandbox;
@@ -93,7 +94,7 @@ internal sealed class CommandCheck(WorkerId worker, IStepPolicy policy, IStepDig
 
     private static StepRun Build(PlannedStep step, CommandFrame command, SandboxProfile profile, string workFolder) => new()
     {
-        Command = command.Command,
+        Command = ReadOnlyEnforcement.Apply(step, command.Command),
         Planned = step,
         IsRollback = command.IsRollback,
         Profile = profile,

@@ -20,7 +20,7 @@ internal static class ConnectorProgram
     /// <summary>The client of each connector that needs one, by the connector's name.</summary>
     internal static readonly Dictionary<string, Func<string[], StepEnding, Task<int>>> Clients = new(StringComparer.Ordinal)
     {
-        ["sql"] = Client<SqlCall>(SqlCall.Read, SqlProgram.Run),
+        ["sql"] = Client<SqlCall>(SqlCall.ReadClientArguments, SqlProgram.Run),
         ["http"] = Client<HttpCall>(HttpCall.Read, HttpProgram.Run),
         ["mcp"] = Client<McpCall>(McpCall.Read, McpProgram.Run),
     };

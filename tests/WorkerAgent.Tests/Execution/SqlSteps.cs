@@ -19,6 +19,10 @@ public sealed class SqlSteps : IAsyncLifetime
     /// <summary>The way to PostgreSQL.</summary>
     internal TcpDoor Door { get; private set; } = null!;
 
+    internal SandboxFixture Sandbox => _sandbox;
+
+    internal string OwnerConnectionString => _database.OwnerConnectionString;
+
     internal MariaDbServer MariaDb { get; } = new();
 
     internal string Postgres => PostgresBy(Door);

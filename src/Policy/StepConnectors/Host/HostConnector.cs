@@ -30,7 +30,7 @@ public sealed class HostConnector : StepConnector
     public override ConnectorLaunch Launch(ConnectorCall call) => ScriptLaunch.Of(call.Command) with
     {
         View = MachineView.Host,
-        Services = call.Step.Services.IsDefault ? [] : call.Step.Services,
+        Services = call.Step.Services.IsDefault || call.Step.EnforceReadOnly ? [] : call.Step.Services,
     };
 
     /// <summary>A job of the service manager does not end with the step that asked for it.</summary>

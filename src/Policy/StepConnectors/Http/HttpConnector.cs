@@ -35,7 +35,10 @@ public sealed class HttpConnector : ServiceConnector
         if (HttpCall.Read(command.Argv, out _) is not { } call)
             return command;
         ImmutableArray<string> body = call.Json is { } json ? ["--data", json] : [];
-        return new StepCommand { Argv = ["curl", "--request", call.Method, .. body, call.Address.OriginalString] };
+        // Many servers run the method that one of these headers names, so such a GET is not a read.
+        var method = call.Headers.Where(h => h.Name.Replace('_', '-').ToUpperInvariant() is "X-HTTP-METHOD-OVERRIDE" or "X-HTTP-METHOD" or "X-METHOD-OVERRIDE")
+            .Select(h => h.Value.ToUpperInvariant()).FirstOrDefault(m => call.OnlyReads && m is not ("GET" or "HEAD")) ?? call.Method;
+        return new StepCommand { Argv = ["curl", "--request", method, .. body, call.Address.OriginalString] };
     }
 
     /// <inheritdoc/>

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Commands.Sql;
 
 namespace Cavra.Actors.StepConnectors.Sql;
 
@@ -17,6 +18,9 @@ public sealed partial record SqlCall
     /// <summary>Word between two statements.</summary>
     public const string Separator = ";";
 
+    /// <summary>The first argument by which the worker tells its client that the step is read-only. Runbooks cannot use it.</summary>
+    internal const string ReadOnlyMarker = "--enforce-read-only";
+
     private static readonly string[] Schemes = ["postgresql", "postgres", "mysql", "mariadb"];
 
     /// <summary>Where the database is.</summary>
@@ -34,6 +38,9 @@ public sealed partial record SqlCall
     /// <summary>Whether that transaction is taken back at its end: then the output says what would change.</summary>
     public bool IsDry { get; init; }
 
+    /// <summary>Whether the statements run in a read-only transaction.</summary>
+    public bool IsReadOnly { get; init; }
+
     /// <summary>Rows as JSON instead of a table.</summary>
     public bool AsJson { get; init; }
 
@@ -45,6 +52,17 @@ public sealed partial record SqlCall
 
     /// <summary>A value as a word of the command: <c>;</c> behind backslashes is one, with one backslash less.</summary>
     public static string AsValue(string value) => IsMarked(value) ? "\\" + value : value;
+
+    /// <summary>Reads the arguments of the worker's client: a command, which may follow the read-only marker.</summary>
+    public static SqlCall? ReadClientArguments(IReadOnlyList<string> words, out string? problem)
+    {
+        if (words is not [ReadOnlyMarker, ..])
+            return Read(words, out problem);
+        var call = Read([.. words.Skip(1)], out problem);
+        return call?.Statements.Any(s => ReadOnlyClientCalls.NeedsTransaction(s.Text, call.IsPostgres ? SqlDialect.Postgres : SqlDialect.MySql)) == true
+            ? call with { IsReadOnly = true, InTransaction = true }
+            : call;
+    }
 
     /// <summary>Reads a command; null with a problem in words.</summary>
     public static SqlCall? Read(IReadOnlyList<string> words, out string? problem)

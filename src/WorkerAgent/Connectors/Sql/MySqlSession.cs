@@ -1,3 +1,4 @@
+using System.Data;
 using System.Data.Common;
 using Cavra.Actors.StepConnectors.Sql;
 using MySqlConnector;
@@ -29,7 +30,9 @@ internal sealed class MySqlSession(SqlCall call) : SqlSession(Connect(call))
             await limits.ExecuteNonQueryAsync(cancellationToken);
         }
 
-        var transaction = await Server.BeginTransactionAsync(cancellationToken);
+        var transaction = call.IsReadOnly
+            ? await Server.BeginTransactionAsync(IsolationLevel.Unspecified, isReadOnly: true, cancellationToken)
+            : await Server.BeginTransactionAsync(cancellationToken);
         await transaction.SaveAsync(Mark, cancellationToken);
         return transaction;
     }

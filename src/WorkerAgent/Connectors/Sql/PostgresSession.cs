@@ -45,6 +45,12 @@ internal sealed partial class PostgresSession(SqlCall call) : SqlSession(Connect
         if (call.IsDry)
             await Set("lock_timeout", LockLimitMs, cancellationToken);
         var transaction = await Server.BeginTransactionAsync(cancellationToken);
+        if (call.IsReadOnly)
+        {
+            await using var command = new NpgsqlCommand("SET TRANSACTION READ ONLY", Server);
+            await command.ExecuteNonQueryAsync(cancellationToken);
+        }
+
         _begun = call.IsDry ? await Time(cancellationToken) : null;
         return transaction;
     }
@@ -93,6 +99,11 @@ internal sealed partial class PostgresSession(SqlCall call) : SqlSession(Connect
 
     /// <inheritdoc/>
     internal override bool IsAnswer(Exception error) => error is PostgresException;
+
+    /// <inheritdoc/>
+    internal override bool IsTransactionUnsupported(Exception error) =>
+        error is PostgresException { SqlState: PostgresErrorCodes.ProtocolViolation } refusal
+        && refusal.MessageText.Contains("statement pooling", StringComparison.Ordinal);
 
     /// <inheritdoc/>
     internal override bool IsTimeout(Exception error) => error is PostgresException { SqlState: PostgresErrorCodes.QueryCanceled };

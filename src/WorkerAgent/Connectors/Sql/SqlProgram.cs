@@ -58,6 +58,11 @@ internal sealed class SqlProgram
                 await transaction.CommitAsync(_call.IsPostgres ? _ending.Asked : CancellationToken.None);
             return ClientConnector.Done;
         }
+        catch (DbException error) when (_call is { IsReadOnly: true, IsDry: false } && !_isSent && _session.IsTransactionUnsupported(error))
+        {
+            await Console.Error.WriteLineAsync("The connection pooler does not allow transactions, so read-only access is not enforced.");
+            return await Run(_call with { IsReadOnly = false, InTransaction = false }, _ending);
+        }
         catch (Exception error) when (error is DbException or TimeoutException or OperationCanceledException or InvalidOperationException)
         {
             return await Explain(error, transaction);

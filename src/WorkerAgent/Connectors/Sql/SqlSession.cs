@@ -55,6 +55,9 @@ internal abstract class SqlSession(DbConnection connection) : IAsyncDisposable
     /// <summary>Whether the error is the server's own word that a statement was not carried out; otherwise its answer is missing.</summary>
     internal abstract bool IsAnswer(Exception error);
 
+    /// <summary>Whether a connection pooler refused to begin a transaction, as PgBouncer does in statement mode.</summary>
+    internal virtual bool IsTransactionUnsupported(Exception error) => false;
+
     /// <summary>Whether the server ended the statement because it took too long.</summary>
     internal abstract bool IsTimeout(Exception error);
 

@@ -3,10 +3,10 @@ using System.Net.Sockets;
 using Cavra.Actors.Storage.LocalServer;
 using Npgsql;
 
-namespace Cavra.Actors.Storage.Tests.SharedDatabase;
+namespace Cavra.Actors.Testing.Postgres;
 
 /// <summary>A real PgBouncer before the tests' server, on a unix socket of its own.</summary>
-internal sealed class PgBouncer : IDisposable
+public sealed class PgBouncer : IDisposable
 {
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(20);
     private readonly string _folder;
@@ -14,9 +14,12 @@ internal sealed class PgBouncer : IDisposable
 
     private PgBouncer(string folder, Process process) => (_folder, _process) = (folder, process);
 
+    /// <summary>The path of its socket.</summary>
+    public string SocketPath => Path.Combine(_folder, ".s.PGSQL.6432");
+
     /// <param name="server">Connection string of the database that it leads to.</param>
     /// <param name="mode">When it takes a server connection back: session, transaction or statement.</param>
-    internal static async Task<PgBouncer> StartAsync(string server, string mode)
+    public static async Task<PgBouncer> StartAsync(string server, string mode)
     {
         var target = new NpgsqlConnectionStringBuilder(server);
         var folder = Directory.CreateTempSubdirectory("cavra-bouncer-").FullName;
@@ -65,7 +68,7 @@ internal sealed class PgBouncer : IDisposable
     }
 
     /// <summary>The same connection string, through this pooler.</summary>
-    internal string Through(string server) => new NpgsqlConnectionStringBuilder(server) { Host = _folder, Port = 6432 }.ConnectionString;
+    public string Through(string server) => new NpgsqlConnectionStringBuilder(server) { Host = _folder, Port = 6432 }.ConnectionString;
 
     public void Dispose()
     {

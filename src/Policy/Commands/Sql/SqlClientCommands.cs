@@ -1,0 +1,25 @@
+using System.Text.RegularExpressions;
+
+namespace Cavra.Actors.Commands.Sql;
+
+/// <summary>The psql meta-commands and sqlite3 dot-commands that only show information or change the output format.</summary>
+internal static partial class SqlClientCommands
+{
+    /// <summary>Whether a whole argument is one such command. Arguments allow no backticks, variables, pipes or further commands.</summary>
+    public static bool IsReadOnly(string text, SqlDialect dialect) => dialect switch
+    {
+        SqlDialect.Postgres => PsqlCommand().IsMatch(text),
+        SqlDialect.Sqlite => SqliteCommand().IsMatch(text),
+        _ => false,
+    };
+
+    [GeneratedRegex(
+        """\A\\(l|list|x|a|t|z|timing|conninfo|sf|sv|dconfig|drds|dRp|dRs|des|det|dew|ddp|d[abcCdDfgLnopPTuxXy]|d[Eimstv]{0,6})S?\+?( +[A-Za-z0-9_.*?"]+)?;? *\z""",
+        RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
+    private static partial Regex PsqlCommand();
+
+    [GeneratedRegex(
+        @"\A\.(tables|schema|fullschema|indexes|indices|databases|dbinfo|dump|headers|header|mode|width|timer|timeout)( +[A-Za-z0-9_%]+)* *\z",
+        RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
+    private static partial Regex SqliteCommand();
+}

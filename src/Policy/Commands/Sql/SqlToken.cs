@@ -1,0 +1,53 @@
+namespace Cavra.Actors.Commands.Sql;
+
+/// <summary>The SQL dialects that policy can tokenize.</summary>
+internal enum SqlDialect
+{
+    Postgres,
+
+    /// <summary>MySQL and MariaDB.</summary>
+    MySql,
+
+    Sqlite,
+}
+
+internal enum SqlTokenKind
+{
+    /// <summary>The end of the text.</summary>
+    End,
+
+    /// <summary>A keyword or an unquoted identifier, in lowercase.</summary>
+    Word,
+
+    QuotedName,
+
+    String,
+
+    /// <summary>A PostgreSQL dollar-quoted string, which often holds code.</summary>
+    DollarString,
+
+    /// <summary>A number, a bound parameter or a MySQL variable.</summary>
+    Value,
+
+    /// <summary>Punctuation or an operator.</summary>
+    Symbol,
+
+    /// <summary>A backslash command of the client, without the backslash.</summary>
+    ClientCommand,
+}
+
+/// <summary>One token. The text of a quoted token excludes its quotes.</summary>
+internal readonly record struct SqlToken(SqlTokenKind Kind, string Text)
+{
+    public bool IsName => Kind is SqlTokenKind.Word or SqlTokenKind.QuotedName;
+
+    public bool IsString => Kind is SqlTokenKind.String or SqlTokenKind.DollarString;
+
+    /// <summary>Whether this is the given keyword or symbol.</summary>
+    public bool Is(string text) => Kind is SqlTokenKind.Word or SqlTokenKind.Symbol && Text == text;
+}
+
+/// <summary>The tokens of a text, without its comments.</summary>
+/// <param name="IsAmbiguous">Whether a client, a server version or a setting could place the strings and comments differently.</param>
+/// <param name="IsStrict">Whether the text is unambiguous and uses only the lexical forms that read-only SQL may use.</param>
+internal sealed record SqlTokens(IReadOnlyList<SqlToken> Items, bool IsAmbiguous, bool IsStrict);

@@ -1,0 +1,257 @@
+using System.Buffers;
+
+namespace Cavra.Actors.Commands.Sql;
+
+/// <summary>
+/// Splits SQL into tokens as the dialect's server does with default settings. It accepts any text, and reports whether the result is reliable.
+/// </summary>
+internal sealed class SqlTokenizer
+{
+    // PostgreSQL truncates longer identifiers, so two different names could mean the same thing.
+    private const int MaxNameBytes = 63;
+    private const string PostgresOperatorCharacters = "+-*/<>=~!@#%^&|`?";
+
+    private static readonly SearchValues<char> NonStandardOperatorCharacters = SearchValues.Create("~!@#%^&|`?");
+
+    private static readonly string[] LongSymbols = ["<=>", "->>", "->", "<=", ">=", "<>", "!=", "==", "||", "&&", "<<", ">>", ":=", "::"];
+
+    // The mysql client can run these when they start a line, even inside a statement.
+    private static readonly string[] MySqlLineCommands = ["system", "source", "tee", "pager", "edit", "connect", "charset"];
+
+    private readonly string _text;
+    private readonly SqlDialect _dialect;
+    private readonly List<SqlToken> _tokens = [];
+    private int _position;
+    private bool _isAmbiguous;
+    private bool _isUnusual;
+
+    private SqlTokenizer(string text, SqlDialect dialect) => (_text, _dialect) = (text, dialect);
+
+    private bool IsPostgres => _dialect == SqlDialect.Postgres;
+
+    private bool IsMySql => _dialect == SqlDialect.MySql;
+
+    public static SqlTokens Tokenize(string text, SqlDialect dialect)
+    {
+        var tokenizer = new SqlTokenizer(text, dialect) { _isUnusual = HasUnusualCharacters(text) };
+        while (tokenizer._position < text.Length)
+            tokenizer.ReadToken();
+        return new SqlTokens(tokenizer._tokens, tokenizer._isAmbiguous, !tokenizer._isAmbiguous && !tokenizer._isUnusual);
+    }
+
+    /// <summary>Finds control characters, and backslashes or backticks that encodings such as GBK would merge into the character before.</summary>
+    private static bool HasUnusualCharacters(string text) => text.Index().Any(c => c.Item switch
+    {
+        '\t' or '\n' => false,
+        '\r' => !text.AsSpan(c.Index).StartsWith("\r\n"),
+        '\\' or '`' => c.Index > 0 && !char.IsAscii(text[c.Index - 1]),
+        _ => char.IsControl(c.Item),
+    });
+
+    private void ReadToken()
+    {
+        var c = Peek();
+        if (c <= ' ')
+            _position++;
+        else if (IsAt("--") || (c == '#' && IsMySql))
+            ReadLineComment();
+        else if (IsAt("/*"))
+            ReadBlockComment();
+        else if (c == '\'' || (c == '"' && IsMySql))
+            ReadQuoted(SqlTokenKind.String, c, hasEscapes: IsMySql);
+        else if (c == '"' || (c == '`' && !IsPostgres) || (c == '[' && _dialect == SqlDialect.Sqlite))
+            ReadQuoted(SqlTokenKind.QuotedName, c == '[' ? ']' : c, hasEscapes: false);
+        else if (c == '$' && IsPostgres)
+            ReadDollar();
+        else if (c == '\\')
+            ReadClientCommand();
+        else if (char.IsAsciiDigit(c) || (c == '.' && char.IsAsciiDigit(Peek(1))))
+            ReadNumber();
+        else if (IsWordStart(c))
+            ReadWord();
+        else if (IsMySql && c is '@' or '?')
+            Add(SqlTokenKind.Value, c == '?' ? _position + 1 : FindEnd(_position, next => next is '@' or '.' or '_' || char.IsAsciiLetterOrDigit(next)));
+        else
+            ReadSymbol();
+    }
+
+    private void ReadLineComment()
+    {
+        if (IsMySql && Peek() == '-' && Peek(2) > ' ')
+        {
+            // The server reads two minus signs here, but the client reads a comment at the start of a statement.
+            _isAmbiguous = true;
+            Add(SqlTokenKind.Symbol, _position + 1);
+            return;
+        }
+
+        SkipComment(FindEnd(_position, c => c != '\n' && (c != '\r' || !IsPostgres)));
+    }
+
+    private void ReadBlockComment()
+    {
+        if (IsMySql && (Peek(2) is '!' or '+' || IsAt("/*M!")))
+        {
+            // Whether the server executes or skips the content depends on its version. Read it as code.
+            _isAmbiguous = true;
+            _position = FindEnd(_position + (Peek(2) == 'M' ? 4 : 3), char.IsAsciiDigit);
+            return;
+        }
+
+        var (depth, end) = (1, _position + 2);
+        while (depth > 0 && end < _text.Length)
+        {
+            var change = _text.AsSpan(end).StartsWith("*/") ? -1 : IsPostgres && _text.AsSpan(end).StartsWith("/*") ? 1 : 0;
+            depth += change;
+            end += change == 0 ? 1 : 2;
+        }
+
+        _isUnusual |= depth > 0;
+        SkipComment(end);
+    }
+
+    private void SkipComment(int end)
+    {
+        // The mysql client scans comments with its own rules before the server sees them.
+        var content = _text.AsSpan(_position + 1, end - _position - 1);
+        _isUnusual |= IsMySql && (content.ContainsAny("'\"`\\;") || content.Contains("/*", StringComparison.Ordinal));
+        _position = end;
+    }
+
+    /// <param name="hasEscapes">Whether a backslash escapes the next character by default.</param>
+    /// <param name="isEscapeString">Whether it does so under every setting, as in PostgreSQL's <c>E'...'</c>.</param>
+    private void ReadQuoted(SqlTokenKind kind, char quote, bool hasEscapes, bool isEscapeString = false)
+    {
+        var value = new StringBuilder();
+        var backslashes = 0;
+        for (_position++; _position < _text.Length; _position++)
+        {
+            var c = Peek();
+            var isAfterEscape = backslashes % 2 == 1;
+            backslashes = c == '\\' ? backslashes + 1 : 0;
+            // NO_BACKSLASH_ESCAPES, ANSI_QUOTES and standard_conforming_strings decide whether this quote ends the token.
+            _isAmbiguous |= isAfterEscape && c == quote && !isEscapeString && (IsMySql || (IsPostgres && kind == SqlTokenKind.String));
+            _isUnusual |= isAfterEscape && (c == quote || c is '\n' or '\r');
+            if (c != quote || (hasEscapes && isAfterEscape))
+                value.Append(c);
+            else if (Peek(1) == quote && quote != ']')
+                value.Append(_text[++_position]);
+            else
+                break;
+        }
+
+        _isUnusual |= _position++ >= _text.Length || (kind == SqlTokenKind.QuotedName && IsTooLong(value.ToString()));
+        _tokens.Add(new SqlToken(kind, value.ToString()));
+    }
+
+    private void ReadDollar()
+    {
+        if (char.IsAsciiDigit(Peek(1)))
+        {
+            Add(SqlTokenKind.Value, FindEnd(_position + 1, char.IsAsciiDigit));
+            _isUnusual |= IsWordPart(Peek());
+            return;
+        }
+
+        var tagEnd = FindEnd(_position + 1, c => c != '$' && IsWordPart(c));
+        if (tagEnd == _text.Length || _text[tagEnd] != '$')
+        {
+            Add(SqlTokenKind.Symbol, _position + 1);
+            return;
+        }
+
+        var tag = _text[_position..(tagEnd + 1)];
+        var end = _text.IndexOf(tag, tagEnd + 1, StringComparison.Ordinal);
+        _isUnusual |= end < 0 || !Ascii.IsValid(tag);
+        _tokens.Add(new SqlToken(SqlTokenKind.DollarString, _text[(tagEnd + 1)..(end < 0 ? _text.Length : end)]));
+        _position = end < 0 ? _text.Length : end + tag.Length;
+    }
+
+    private void ReadClientCommand()
+    {
+        if (IsMySql && Peek(1) is 'G' or 'g')
+        {
+            _tokens.Add(new SqlToken(SqlTokenKind.Symbol, ";"));
+            _position += 2;
+            return;
+        }
+
+        // SQL may follow the command on the same line.
+        _isAmbiguous = true;
+        _position++;
+        Add(SqlTokenKind.ClientCommand, FindEnd(_position, c => c != '\n'));
+    }
+
+    private void ReadNumber()
+    {
+        var isHex = IsAt("0x") && char.IsAsciiHexDigit(Peek(2)) && !IsPostgres;
+        var end = isHex ? FindEnd(_position + 2, char.IsAsciiHexDigit) : FindEnd(_position, char.IsAsciiDigit);
+        if (!isHex && Peek(end - _position) == '.')
+            end = FindEnd(end + 1, char.IsAsciiDigit);
+        var digits = end + (Peek(end - _position + 1) is '+' or '-' ? 2 : 1);
+        if (!isHex && Peek(end - _position) is 'e' or 'E' && char.IsAsciiDigit(Peek(digits - _position)))
+            end = FindEnd(digits, char.IsAsciiDigit);
+        Add(SqlTokenKind.Value, end);
+        // Servers disagree about 1from and 1.e(x).
+        _isUnusual |= IsWordPart(Peek()) || Peek() == '.';
+    }
+
+    private void ReadWord()
+    {
+        var start = _position;
+        _position = FindEnd(start, IsWordPart);
+        var word = _text[start.._position].ToLowerInvariant();
+        if (IsPostgres && word == "e" && Peek() == '\'')
+        {
+            ReadQuoted(SqlTokenKind.String, '\'', hasEscapes: true, isEscapeString: true);
+            return;
+        }
+
+        _tokens.Add(new SqlToken(SqlTokenKind.Word, word));
+        _isAmbiguous |= IsMySql && word == "delimiter";
+        _isUnusual |= !Ascii.IsValid(_text.AsSpan(start, _position - start)) || IsTooLong(word)
+            || (IsPostgres && (word.Contains('$', StringComparison.Ordinal) || (word == "u" && Peek() == '&')))
+            || (IsMySql && MySqlLineCommands.Contains(word) && Peek() <= ' ' && _text.AsSpan(0, start).TrimEnd(" \t") is [] or [.., '\n']);
+    }
+
+    private void ReadSymbol()
+    {
+        if (!IsPostgres || !PostgresOperatorCharacters.Contains(Peek(), StringComparison.Ordinal))
+        {
+            Add(SqlTokenKind.Symbol, _position + (Array.Find(LongSymbols, IsAt)?.Length ?? 1));
+            return;
+        }
+
+        // A PostgreSQL operator ends before a comment. It ends with + or - only if it contains a character that standard SQL does not use.
+        var length = 1;
+        while (PostgresOperatorCharacters.Contains(Peek(length), StringComparison.Ordinal) && length < MaxNameBytes
+            && (Peek(length), Peek(length + 1)) is not (('-', '-') or ('/', '*')))
+            length++;
+        if (!_text.AsSpan(_position, length).ContainsAny(NonStandardOperatorCharacters))
+            length = Math.Max(1, _text.AsSpan(_position, length).TrimEnd("+-").Length);
+        Add(SqlTokenKind.Symbol, _position + length);
+    }
+
+    private void Add(SqlTokenKind kind, int end)
+    {
+        _tokens.Add(new SqlToken(kind, _text[_position..end]));
+        _position = end;
+    }
+
+    private int FindEnd(int start, Func<char, bool> belongs)
+    {
+        while (start < _text.Length && belongs(_text[start]))
+            start++;
+        return start;
+    }
+
+    private char Peek(int offset = 0) => _position + offset < _text.Length ? _text[_position + offset] : '\0';
+
+    private bool IsAt(string text) => _text.AsSpan(_position).StartsWith(text);
+
+    private bool IsTooLong(string name) => IsPostgres && Encoding.UTF8.GetByteCount(name) > MaxNameBytes;
+
+    private static bool IsWordStart(char c) => char.IsAsciiLetter(c) || c == '_' || !char.IsAscii(c);
+
+    private static bool IsWordPart(char c) => IsWordStart(c) || char.IsAsciiDigit(c) || c == '$';
+}

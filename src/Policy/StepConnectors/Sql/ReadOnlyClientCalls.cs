@@ -1,0 +1,96 @@
+using Cavra.Actors.Commands;
+using Cavra.Actors.Commands.Sql;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.StepConnectors.Sql;
+
+/// <summary>
+/// Rewrites the psql, mysql and sqlite3 calls of a read-only step so that the database refuses writes, such as those hidden in a view.
+/// The API host signs SSH certificates for the rewritten command, so a different result for the same command needs a new <c>FormatLevel</c>.
+/// </summary>
+/// <remarks>
+/// The setting goes into the query's own transaction. PgBouncer rejects PGOPTIONS, and a session setting would remain on its pooled connection.
+/// </remarks>
+public static class ReadOnlyClientCalls
+{
+    private const int MaxEditAttempts = 500;
+    private const int MaxAnchorLength = 40;
+
+    /// <summary>Whether a command starts one of the clients.</summary>
+    public static bool AreIn(StepCommand command) => FindCalls(command).Any();
+
+    /// <summary>Returns the command with each client call restricted to reading.</summary>
+    public static StepCommand Restrict(StepCommand command)
+    {
+        var edits = FindCalls(command).SelectMany(PlanEdits).Distinct().ToList();
+        var attempts = 0;
+        foreach (var edit in edits)
+        {
+            // The parser reports no positions. Try each place where the anchor occurs, and keep an insertion only if it reached the client's arguments.
+            var applied = CountApplied(command, edit);
+            for (var index = command.Argv.Length - 1; index >= 0; index--)
+            {
+                foreach (var offset in FindAnchors(command.Argv[index], edit.Anchor).TakeWhile(_ => attempts++ < MaxEditAttempts))
+                {
+                    var edited = Insert(command, index, offset, edit);
+                    if (CountApplied(edited, edit) is var count && count > applied)
+                        (command, applied) = (edited, count);
+                }
+            }
+        }
+
+        return command;
+    }
+
+    /// <summary>Whether SQL may read a table or view. SHOW does not, and the admin consoles of connection poolers reject transactions.</summary>
+    internal static bool NeedsTransaction(string sql, SqlDialect dialect)
+    {
+        var tokens = SqlTokenizer.Tokenize(sql, dialect).Items;
+        return tokens.Where((_, i) => i == 0 || tokens[i - 1].Is(";"))
+                .Any(first => first.Kind != SqlTokenKind.ClientCommand && !first.Is("show") && !first.Is(";"))
+            || tokens.Any(token => token.Is("from") && tokens.Any(other => other.Is("select")));
+    }
+
+    private static IEnumerable<FoundCommand> FindCalls(StepCommand command) =>
+        CommandAnalyzer.Analyze(command).Commands.Where(call => SqlClient.Find(call.Program) is not null);
+
+    private static IEnumerable<Edit> PlanEdits(FoundCommand call)
+    {
+        if (call.Program == "sqlite3")
+            return [new Edit(call.Program, "-readonly", null)];
+        var dialect = call.Program == "psql" ? SqlDialect.Postgres : SqlDialect.MySql;
+        var start = dialect == SqlDialect.Postgres ? "SET TRANSACTION READ ONLY; " : "START TRANSACTION READ ONLY; ";
+        var edits = SqlArguments.FindTexts(call.Program, call.Arguments).Where(sql => NeedsTransaction(sql.Text, dialect))
+            .Select(sql => new Edit(call.Program, start, sql.Text)).ToList();
+        // Without -q, psql prints "SET" before the rows.
+        return dialect == SqlDialect.Postgres && edits.Count > 0 ? [.. edits, new Edit(call.Program, "-q", null)] : edits;
+    }
+
+    private static int CountApplied(StepCommand command, Edit edit) => FindCalls(command).Where(call => call.Program == edit.Program).Sum(call =>
+        edit.Sql is null
+            ? call.Arguments.Take(1).Count(argument => argument.Text == edit.Text)
+            : SqlArguments.FindTexts(call.Program, call.Arguments).Count(sql => sql.Text == edit.Text + edit.Sql));
+
+    /// <summary>Lists offsets from last to first, so that an insertion does not move those that remain.</summary>
+    private static IEnumerable<int> FindAnchors(string text, string anchor) =>
+        Enumerable.Range(0, text.Length).Reverse().Where(offset => text.AsSpan(offset).StartsWith(anchor));
+
+    private static StepCommand Insert(StepCommand command, int index, int offset, Edit edit)
+    {
+        var word = command.Argv[index];
+        if (edit.Sql is not null)
+            return command with { Argv = command.Argv.SetItem(index, word.Insert(offset, edit.Text)) };
+        var end = offset + edit.Program.Length;
+        if (!command.Shell && end == word.Length)
+            return command with { Argv = command.Argv.Insert(index + 1, edit.Text) };
+        var isQuoted = end < word.Length && word[end] is '"' or '\'';
+        return command with { Argv = command.Argv.SetItem(index, word.Insert(isQuoted ? end + 1 : end, " " + edit.Text)) };
+    }
+
+    /// <summary>Inserts <paramref name="Text"/> before <paramref name="Sql"/>, or as the program's first option if that is null.</summary>
+    private sealed record Edit(string Program, string Text, string? Sql)
+    {
+        /// <summary>The text to search for: the program's name, or the start of the SQL up to the first character that a script would escape.</summary>
+        public string Anchor => Sql is null ? Program : new string([.. Sql.TakeWhile(c => c is not ('\'' or '"' or '\\' or '$' or '`')).Take(MaxAnchorLength)]);
+    }
+}

@@ -1,0 +1,93 @@
+using Cavra.Actors.Commands.Sql;
+using Cavra.Actors.Plans;
+using Cavra.Actors.Policy;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.StepConnectors.Sql;
+
+namespace Cavra.Actors.Commands;
+
+/// <summary>The read-only subset of SQL. <c>SqlDifferentialTests</c> compares it with real servers.</summary>
+public sealed class ReadOnlySqlTests
+{
+    [Theory]
+    [InlineData("psql", "-c", "select pid, now() - query_start as age, left(query, 60) from pg_stat_activity a where a.state <> 'idle' order by 2 desc")]
+    [InlineData("psql", "-c", "select extract(epoch from (now() - pg_last_xact_replay_timestamp()))::int -- lag")]
+    [InlineData("psql", "-c", "with l as (select * from pg_locks where not granted) select count(*) filter (where pid = any(pg_blocking_pids(1))) from l")]
+    [InlineData("psql", "-c", "explain (analyze, buffers) select * from t where seen > now() - interval '5 minutes' and a like 'x\\_%'")]
+    [InlineData("psql", "-d", "host=db-1 dbname=shop sslmode=require", "-c", "show max_connections")]
+    [InlineData("psql", "-c", "\\dt+ public.*")]
+    [InlineData("psql", "-l")]
+    [InlineData("mysql", "-e", "show replica status\\G")]
+    [InlineData("mysql", "-e", "show global status where variable_name in ('Uptime'); show create table `a`.b")]
+    [InlineData("mysql", "-e", "select @@version, round(sum(data_length) / 1024, 1) 'KB' from information_schema.tables group by table_schema")]
+    [InlineData("sqlite3", "a.db", "pragma integrity_check", ".tables", "select * from pragma_table_info('t')")]
+    public void DiagnosticQuery_IsReadOnly(params string[] argv) => IsReadOnly(argv).ShouldBeTrue();
+
+    [Theory]
+    [InlineData("mysql", "-e", "select 1--1; drop database shop")]
+    [InlineData("mysql", "-e", "select next value for orders")]
+    [InlineData("mysql", "-e", "select orders.nextval")]
+    [InlineData("mysql", "-e", "select * from t lock in share mode")]
+    [InlineData("mysql", "-e", "select 1 -- x", "-e", "select '\n; set global a = 1; -- '")]
+    [InlineData("mysql", "-e", "select f", "-e", "((select 1))")]
+    [InlineData("mysql", "--init-command=do f()", "-e", "select 1")]
+    [InlineData("psql", "-c", "select (pid).pg_terminate_backend from pg_stat_activity")]
+    [InlineData("psql", "-c", "select u.pg_drop_replication_slot from current_user u")]
+    [InlineData("psql", "-c", "select nextval --\n('orders')")]
+    [InlineData("psql", "-c", "select 1 --\r, nextval('orders')")]
+    [InlineData("psql", "-c", "select app.count(1)")]
+    [InlineData("psql", "-d", "dbname=shop options=-csearch_path=x", "-c", "select 1")]
+    [InlineData("psql", "-d", "postgresql://db-1/shop?%6fptions=x", "-c", "select 1")]
+    [InlineData("sqlite3", "shop.db", ".'shell' 'touch' 'x' select")]
+    [InlineData("sqlite3", "shop.db", "select * from main.\"pragma_optimize\"")]
+    public void OtherSql_IsNotReadOnly(params string[] argv) => IsReadOnly(argv).ShouldBeFalse();
+
+    [Theory]
+    [InlineData("mysql", "-e", "select 1--1; drop database shop")]
+    [InlineData("mysql", "-e", "select 1 # '\n; drop schema shop")]
+    [InlineData("mysql", "-e", "select 1 /*!99999 ' */; drop database shop; -- '")]
+    [InlineData("mysql", "-e", "drop", "-e", "database shop")]
+    [InlineData("mysql", "--init-command=create or replace database shop", "-e", "select 1")]
+    [InlineData("psql", "--comm=drop database shop")]
+    [InlineData("psql", "-Sc", "-- x\rdrop database shop")]
+    [InlineData("psql", "-c", "select 1 as a$b$, '$b$ --'; drop database shop")]
+    public void HiddenDrop_IsSeenByTheDenyRule(params string[] argv) =>
+        PolicyEvaluator.Evaluate(new() { Profile = EnvironmentProfile.ProdStandard, Command = new() { Argv = [.. argv] } }, PolicyData.Default)
+            .Rules.ShouldContain(rule => rule.Id == "sql.drop-database");
+
+    [Fact]
+    public void UnprovenQuery_StaysStartableWithApproval() =>
+        PlanFixture.Plan(PlanFixture.Request(EnvironmentProfile.StagingStandard, command: "[mysql, -e, 'select report(1)']"))
+            .Gates.First(gate => gate.StepNumbers.Contains(2)).Automatic.ShouldBeFalse();
+
+    [Fact]
+    public void DeepNesting_IsRejectedWithoutOverflowingTheStack() =>
+        IsReadOnly(["psql", "-c", $"select {new string('(', 50_000)}1{new string(')', 50_000)}"]).ShouldBeFalse();
+
+    [Theory]
+    [InlineData("psql -c 'select 1'", "psql -q -c 'SET TRANSACTION READ ONLY; select 1'")]
+    [InlineData("psql -d pgbouncer -c 'show pools'", "psql -d pgbouncer -c 'show pools'")]
+    [InlineData("echo psql 'select 1'; psql \"-cselect 1\"", "set -eu\necho psql 'select 1'; psql -q \"-cSET TRANSACTION READ ONLY; select 1\"")]
+    [InlineData("sh -c \"mysql -e 'select 1'\"", "sh -c 'mysql -e '\\''START TRANSACTION READ ONLY; select 1'\\'''")]
+    [InlineData("timeout 5 sqlite3 a.db 'select 1'", "timeout 5 sqlite3 -readonly a.db 'select 1'")]
+    public void ClientCall_IsRestricted(string typed, string executed) =>
+        ReadOnlyClientCalls.Restrict(AdHocRunbook.CommandOf(typed)).ToString().ShouldBe(executed);
+
+    [Theory]
+    [InlineData("[psql, -c, select 1]", "critical: false", true)]
+    [InlineData("['postgresql://db-1/shop', select 1]", "connector: sql", true)]
+    [InlineData("[psql, -c, vacuum]", "critical: false", false)]
+    [InlineData("[df]", "critical: false", false)]
+    public void Plan_EnforcesReadOnlySteps(string command, string field, bool isEnforced) =>
+        PlanFixture.Plan(PlanFixture.Request(EnvironmentProfile.DevFlex, command: command, step: field, rollback: false))
+            .Steps[1].EnforceReadOnly.ShouldBe(isEnforced);
+
+    [Fact]
+    public void HttpGet_WithAMethodOverride_AsksAPerson() =>
+        PlanFixture.Plan(PlanFixture.Request(
+                EnvironmentProfile.DevFlex, command: "[GET, 'https://api-1/a', 'X-HTTP-Method-Override: DELETE']", step: "connector: http", rollback: false))
+            .Gates.First(gate => gate.StepNumbers.Contains(2)).Automatic.ShouldBeFalse();
+
+    private static bool IsReadOnly(string[] argv) => SqlClient.Find(argv[0])!.IsReadOnly([.. argv.Skip(1).Select(word => new ShellWord(word))]);
+}
