@@ -67,6 +67,8 @@ internal static class HistoryReader
         {
             var id = new SessionId(r.GetInt64(0));
             var tasks = approvals[id].ToImmutableArray();
+            // Splitting the shared rows of format 6 rewrites event 1, so everything before the split counts as one transaction.
+            var first = events[id].FirstOrDefault()?.Transaction ?? 0;
             return new()
             {
                 Tenant = new(r.GetString(1)),
@@ -87,11 +89,15 @@ internal static class HistoryReader
                     StartedAt = At(r, 13),
                     CompletedAt = At(r, 14),
                 },
-                Events = [.. events[id]],
+                Events = [.. events[id].Select(e => e with { Transaction = Math.Max(e.Transaction, first) })],
                 Steps = [.. steps[id]],
                 Assignments = [.. assignments[id]],
                 Approvals = tasks,
-                Audit = [.. audit[$"session:{id}"].Concat(tasks.SelectMany(t => audit[t.Id])).OrderBy(a => a.At).ThenBy(a => a.Id)],
+                Audit =
+                [
+                    .. audit[$"session:{id}"].Concat(tasks.SelectMany(t => audit[t.Id])).OrderBy(a => a.At).ThenBy(a => a.Id)
+                        .Select(a => a with { Transaction = Math.Max(a.Transaction, first) }),
+                ],
             };
         }
     }
