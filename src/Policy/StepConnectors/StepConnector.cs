@@ -167,6 +167,12 @@ public sealed record ConnectorLaunch
     /// <summary>What the process must reach, <c>host:port</c>, beside what the step lists.</summary>
     public ImmutableArray<string> Network { get; init; } = [];
 
+    /// <summary>Hosts that the process reaches through jump hosts.</summary>
+    public ImmutableArray<ConnectorRoute> Routes { get; init; } = [];
+
+    /// <summary>Credentials of the step that only the logins of <see cref="Routes"/> get.</summary>
+    public ImmutableArray<string> WithheldCredentials { get; init; } = [];
+
     /// <summary>
     /// Units of the machine's service manager that it may change, beside reading the state of all. Default: it has no service manager.
     /// </summary>
@@ -182,7 +188,7 @@ public sealed record ConnectorLaunch
     /// Whether the process tells of the hosts on which it acts. Lines of standard output that begin with <see cref="ConnectorCall.Nonce"/> and a space
     /// are objects of JSON then: <c>host</c>, and <c>text</c> for people, <c>busy</c> while something runs there, <c>ran</c> when
     /// something did, or <c>end</c> (<c>ok</c>, <c>failed</c>, <c>unreachable</c>, <c>stopped</c>, <c>waiting</c>) with <c>detail</c>. Its input is a
-    /// pipe, whose end asks it to stop soon.
+    /// pipe, whose end asks it to stop soon. The rest of a long text arrives as <c>omitted</c>, followed by <c>truncated</c>.
     /// </summary>
     public bool TellsOfHosts { get; init; }
 

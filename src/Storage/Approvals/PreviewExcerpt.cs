@@ -30,6 +30,8 @@ internal static partial class PreviewExcerpt
 
         var text = string.Join('\n', byHost.GroupBy(h => Changes(h.Value.ToString()), h => h.Key, StringComparer.Ordinal)
             .Select(same => same.All(h => h.Length == 0) ? same.Key : $"{Names([.. same])}:\n{same.Key}"));
+        // Only the last chunks of a long output are read.
+        text = read < bytes ? $"[truncated: the beginning of the output is not shown]\n{text}" : text;
         return text.Length <= ApprovalFindings.MaxPreview ? (text, read >= bytes) : (Cut(text), false);
     }
 

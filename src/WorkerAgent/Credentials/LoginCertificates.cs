@@ -36,9 +36,7 @@ internal sealed class LoginCertificates(
     internal async Task<ConnectorLaunch> Add(ConnectorLaunch launch, ConnectorCall call, CertifiedCall what, CancellationToken cancellationToken)
     {
         if (launch.Connection is not { } connection)
-            return await OfAll(call, cancellationToken) is { Length: > 0 } all
-                ? launch with { Files = launch.Files.Add(new(SshConfiguration.ManyCertificates, all)) }
-                : launch;
+            return await AddForOwnLoginsAsync(launch, call, cancellationToken);
         var way = connection.Way.ToBuilder();
         for (var i = 0; i < way.Count; i++)
         {
@@ -46,27 +44,45 @@ internal sealed class LoginCertificates(
                 continue;
             var request = new CertificateRequest(run, call.Host!.Name, way[i].Host, call.Nonce, _pair.PublicKey, what);
             var lines = i == way.Count - 1 ? await ask(request, cancellationToken) : await AtJumpHost(request).WaitAsync(cancellationToken);
-            var files = SshConfiguration.CertificateFiles.Zip(lines, (name, line) => new ConnectorFile(name, line + "\n"));
-            way[i] = way[i] with { Files = [.. way[i].Files, .. files] };
+            way[i] = AddFiles(way[i], lines);
         }
 
         return launch with { Connection = connection with { Way = way.DrainToImmutable() } };
     }
 
-    /// <summary>For a process that logs in at several hosts by itself. A host that leads to others too needs the one for its own work.</summary>
-    private async Task<string> OfAll(ConnectorCall call, CancellationToken cancellationToken)
+    /// <summary>For a process that logs in to several hosts itself. The certificates of the jump hosts go to the routes, not to the process.</summary>
+    private async Task<ConnectorLaunch> AddForOwnLoginsAsync(ConnectorLaunch launch, ConnectorCall call, CancellationToken cancellationToken)
     {
+        CertificateRequest CreateRequest(PlannedHost host, PlannedHost login) =>
+            new(run, host.Name, login.Name, call.Nonce, _pair.PublicKey, CertifiedCall.Step);
         var all = new StringBuilder();
-        var logins = call.Hosts.Select(h => (Host: h, Login: h))
-            .Concat(call.Hosts.SelectMany(h => h.Way.Skip(1).Select(way => (Host: h, Login: way))));
-        foreach (var (host, login) in logins.Where(l => l.Login.Certificate).DistinctBy(l => l.Login.Name))
+        foreach (var host in call.Hosts.Where(host => host.Certificate))
         {
-            var lines = await ask(new(run, host.Name, login.Name, call.Nonce, _pair.PublicKey, CertifiedCall.Step), cancellationToken);
-            all.AppendJoin("", SshConfiguration.FilesOf(login.Name).Zip(lines, (name, line) => $"{name} {line}\n"));
+            var lines = await ask(CreateRequest(host, host), cancellationToken);
+            all.AppendJoin("", SshConfiguration.FilesOf(host.Name).Zip(lines, (name, line) => $"{name} {line}\n"));
         }
 
-        return all.ToString();
+        // A current host can be the jump host of another host of the step. Its own certificate allows forwarding.
+        var ofJumpHosts = new Dictionary<string, ImmutableArray<string>>(StringComparer.Ordinal);
+        var needed = launch.Routes.SelectMany(route => route.Way[..^1]).Where(login => login.NeedsCertificate).Select(login => login.Host);
+        foreach (var name in needed.Distinct(StringComparer.Ordinal))
+        {
+            var (host, jump) = call.Hosts.SelectMany(host => host.Way.Select(login => (host, login))).First(pair => pair.login.Name == name);
+            ofJumpHosts[name] = await ask(CreateRequest(host, jump), cancellationToken);
+        }
+
+        ConnectorLogin Certify(ConnectorLogin login) => ofJumpHosts.TryGetValue(login.Host, out var lines) ? AddFiles(login, lines) : login;
+        return launch with
+        {
+            Files = all.Length == 0 ? launch.Files : launch.Files.Add(new(SshConfiguration.ManyCertificates, all.ToString())),
+            Routes = [.. launch.Routes.Select(route => route with { Way = [.. route.Way.Select(Certify)] })],
+        };
     }
+
+    private static ConnectorLogin AddFiles(ConnectorLogin login, ImmutableArray<string> lines) => login with
+    {
+        Files = [.. login.Files, .. SshConfiguration.CertificateFiles.Zip(lines, (name, line) => new ConnectorFile(name, line + "\n"))],
+    };
 
     /// <inheritdoc/>
     public void Dispose() => _pair.Dispose();

@@ -81,6 +81,7 @@ internal sealed partial class CommandProcess(ISandboxLauncher launcher, TargetRe
             if (step.Certificates is { } certificates)
                 launch = await certificates.Add(launch, call!, step.IsPreview ? CertifiedCall.Preview : CertifiedCall.Step, cancellationToken);
             var request = Request(step, launch, network);
+            request = lines is null ? request : await AddRoutesAsync(request, launch, lines, cancellationToken);
             if (launch.Connection is { } connection)
             {
                 // A command on a host waits for its script; its start becomes durable while the connection is made.

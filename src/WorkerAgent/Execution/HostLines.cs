@@ -1,5 +1,6 @@
 using Cavra.Actors.Sessions;
 using Cavra.Actors.StepConnectors;
+using Cavra.Actors.WorkerAgent.Execution.Connections;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 
@@ -26,13 +27,21 @@ internal sealed class HostLines : IDisposable
     {
         (_step, _pump, Hosts) = (step, pump, hosts);
         var tail = FoundOutputs.AreWanted(step) ? Expectation.TailCharacters : SandboxStepExecutor.ResultTailCharacters;
-        _hosts = hosts.ToDictionary(h => h.Name, h => new HostFacts(new OutputStream("stdout", tail, step.Redactor.Open(), h.Name)), StringComparer.Ordinal);
+        _hosts = hosts.ToDictionary(
+            h => h.Name, h => new HostFacts(new OutputStream("stdout", tail, step.Redactor.Open(), h.Name), new(step)), StringComparer.Ordinal);
     }
 
     internal ImmutableArray<PlannedHost> Hosts { get; }
 
     /// <summary>Whether the process told of any host.</summary>
     internal bool Told => _hosts.Values.Any(h => h.IsTold);
+
+    /// <summary>Records why the last connection through a host's jump hosts failed. The process only sees a closed connection.</summary>
+    internal void SetRouteFailure(string host, RouteFailure? failure)
+    {
+        if (_hosts.TryGetValue(host, out var facts))
+            facts.RouteFailure = failure;
+    }
 
     /// <summary>Reads the process' output to its end. What is no event goes to <paramref name="rest"/>.</summary>
     internal async Task Pump(Stream source, OutputStream rest, ConnectorCall call)
@@ -91,6 +100,8 @@ internal sealed class HostLines : IDisposable
             return end;
         switch (facts.End)
         {
+            case "ok" when end.ExitCode is not (null or 0) && _hosts.Values.All(other => other.End == "ok"):
+                return Failed(StepOutcome.Failed, StepReason.ExitCode, $"no host reported a failure, but the process failed: {end.Detail}");
             case "ok":
                 var found = FoundOutputs.Of(_step, () => facts.Output.Tail(Expectation.TailCharacters), out var missing);
                 return missing is null
@@ -109,12 +120,19 @@ internal sealed class HostLines : IDisposable
             case "stopped" or null when facts.HasWorked:
                 return Failed(StepOutcome.Failed, end.Reason ?? StepReason.Cancelled, facts.Detail is { Length: > 0 } detail ? detail : end.Detail);
             case "unreachable" or null when end.Reason is not (StepReason.Timeout or StepReason.Cancelled):
-                var failure = StepConnectorTable.Of(_step.Planned!).Failure(
-                    _call! with { Host = host }, new ConnectorEnd(end.ExitCode, Began: false, Ended: null, facts.Detail) { Told = facts.IsTold })!;
-                return Failed(failure.Outcome, failure.Reason, failure.Detail);
+                return DescribeUnreached(host, facts, end);
             default:
-                return StepEnd.NotRun(end.Reason ?? StepReason.Cancelled, $"it ended before {host.Name} had its turn");
+                return StepEnd.NotRun(end.Reason ?? StepReason.Cancelled, $"it ended before {host.Name} had its turn{(facts.End == "waiting" ? facts.Detail : "")}");
         }
+    }
+
+    private StepEnd DescribeUnreached(PlannedHost host, HostFacts facts, StepEnd end)
+    {
+        var said = facts.RouteFailure is { } route ? _step.Redactor.Text(route.Message) : facts.Detail;
+        var failure = StepConnectorTable.Of(_step.Planned!).Failure(
+            _call! with { Host = host },
+            new ConnectorEnd(end.ExitCode, Began: false, Ended: null, said) { Told = facts.IsTold, At = facts.RouteFailure?.JumpHost })!;
+        return Failed(failure.Outcome, failure.Reason, failure.Detail);
     }
 
     private static StepEnd Failed(StepOutcome outcome, StepReason reason, string? detail) =>
@@ -147,6 +165,10 @@ internal sealed class HostLines : IDisposable
                     host = _hosts.GetValueOrDefault(Word(reader));
                 else if (field == "text" && reader.TokenType == JsonTokenType.String)
                     text = reader.CopyString(_text);
+                else if (field == "omitted")
+                    host?.Omitted.Append(Word(reader));
+                else if (field == "truncated" && host is not null)
+                    text = Encoding.UTF8.GetBytes(host.Omitted.TakeSummary(), _text);
                 else if (host is not null)
                     host.Note(field, reader.TokenType == JsonTokenType.True, Word(reader));
             }
@@ -162,9 +184,13 @@ internal sealed class HostLines : IDisposable
     private string Word(Utf8JsonReader value) => value.TokenType == JsonTokenType.String ? _step.Redactor.Text(value.GetString()!) : "";
 
     /// <summary>What is known of a host.</summary>
-    private sealed class HostFacts(OutputStream output)
+    private sealed class HostFacts(OutputStream output, OmittedText omitted)
     {
         internal OutputStream Output { get; } = output;
+
+        internal OmittedText Omitted { get; } = omitted;
+
+        internal RouteFailure? RouteFailure { get; set; }
 
         internal bool IsTold { get; private set; }
 
@@ -180,8 +206,9 @@ internal sealed class HostLines : IDisposable
         internal void Note(string? field, bool flag, string text)
         {
             IsTold = true;
+            // Work that starts after a reported end belongs to the next playbook of the command.
             if (field == "busy")
-                IsBusy = flag;
+                (IsBusy, End, Detail) = flag ? (true, null, "") : (false, End, Detail);
             else if (field == "ran")
                 HasWorked |= flag;
             else if (field == "end")

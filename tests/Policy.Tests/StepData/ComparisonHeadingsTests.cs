@@ -35,6 +35,18 @@ public sealed class ComparisonHeadingsTests
         Digest(Of("101", "202", "apps.v1.Deployment.shop.web")).ShouldNotBe(Digest(Of("101", "202", "apps.v1.Deployment.shop.db")));
     }
 
+    [Theory]
+    [InlineData("would copy /tmp/cavra.RANDOM/config/web.conf\n")]
+    [InlineData("--- /etc/web.conf\n+++ /tmp/tmp.RANDOM\n@@ -1 +1 @@\n-a\n+b\n")]
+    [InlineData("diff -ru /etc/web/a /var/tmp/tmp.RANDOM/a\n--- /etc/web/a\n+++ /var/tmp/tmp.RANDOM/a\n@@ -1 +1 @@\n-a\n+b\n")]
+    public void TemporaryPaths_DoNotCount(string text) =>
+        Digest(text.Replace("RANDOM", "a1B2c3D4e5", StringComparison.Ordinal))
+            .ShouldBe(Digest(text.Replace("RANDOM", "Zz9Yy8Xx7W", StringComparison.Ordinal)));
+
+    [Fact]
+    public void TemporaryFilesThatWouldBeDeleted_Count() =>
+        Digest("would delete /tmp/tmp.a1B2c3D4e5\n").ShouldNotBe(Digest("would delete /tmp/tmp.Zz9Yy8Xx7W\n"));
+
     [Fact]
     public void TimesInAFile_Count()
     {

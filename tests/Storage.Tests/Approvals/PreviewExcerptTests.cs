@@ -35,6 +35,11 @@ public sealed class PreviewExcerptTests
         text.ShouldStartWith("+1\n+2\n");
     }
 
+    [Fact]
+    public void OutputWhoseBeginningWasNotRead_IsMarkedAsTruncated() =>
+        PreviewExcerpt.Of(["""{"data": "+last\n"}"""], bytes: 1_000_000)
+            .ShouldBe(("[truncated: the beginning of the output is not shown]\n+last", false));
+
     private static (string Text, bool IsWhole) Of(params (string? Host, string Data)[] printed) => PreviewExcerpt.Of(
         [.. printed.Select(p => JsonSerializer.Serialize(new Dictionary<string, string?>(StringComparer.Ordinal) { ["data"] = p.Data, ["host"] = p.Host }))],
         printed.Sum(p => p.Data.Length));

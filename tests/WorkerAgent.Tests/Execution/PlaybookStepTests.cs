@@ -9,7 +9,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 
 /// <summary>Playbooks as they are, run by the real Ansible on real hosts.</summary>
 [Trait("Tier", "Slow")]
-public sealed class PlaybookStepTests(SandboxFixture sandbox, PlaybookStepTests.Machines machines)
+public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookStepTests.Machines machines)
     : IClassFixture<SandboxFixture>, IClassFixture<PlaybookStepTests.Machines>
 {
     private static readonly TimeSpan Generous = TimeSpan.FromMinutes(4);
@@ -189,11 +189,10 @@ public sealed class PlaybookStepTests(SandboxFixture sandbox, PlaybookStepTests.
 
     private async Task<(StepEnd End, RecordingObserver Said)> Run(
         string play, ImmutableArray<string> command, ImmutableArray<PlannedHost> hosts = default, (string Name, string Text)? other = null,
-        Func<StepRun, StepRun>? change = null, CancellationToken stop = default)
+        Func<StepRun, StepRun>? change = null, string? folder = null, CancellationToken stop = default)
     {
         var observer = new RecordingObserver();
-        var folder = sandbox.NewWorkFolder() + "-playbooks";
-        Directory.CreateDirectory(folder);
+        folder ??= CreateFolder();
         await File.WriteAllTextAsync(Path.Combine(folder, "site.yml"), play, CancellationToken.None);
         if (other is var (name, text))
             await File.WriteAllTextAsync(Path.Combine(folder, name), text, CancellationToken.None);
@@ -211,6 +210,21 @@ public sealed class PlaybookStepTests(SandboxFixture sandbox, PlaybookStepTests.
         step = change?.Invoke(step) ?? step;
         return (await sandbox.Executor().Run(step, observer, stop).WaitAsync(Generous, CancellationToken.None), observer);
     }
+
+    private string CreateFolder(params (string Name, string Text)[] files)
+    {
+        var folder = Directory.CreateDirectory(sandbox.NewWorkFolder() + "-playbooks").FullName;
+        foreach (var (name, text) in files)
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(folder, name))!);
+            File.WriteAllText(Path.Combine(folder, name), text);
+        }
+
+        return folder;
+    }
+
+    private static HostProgress GetResult(RecordingObserver said, string host) =>
+        said.Chunks.SelectMany(chunk => chunk.Hosts.IsDefault ? [] : chunk.Hosts).Last(progress => progress.Host == host);
 
     /// <summary>Two web servers on which the account may become root.</summary>
     public sealed class Machines : IAsyncLifetime

@@ -26,6 +26,10 @@ public sealed class AnsibleConnector : StepConnector
     /// <summary>Each connection that Ansible keeps is one of the few that a sandbox may have.</summary>
     private const int MostKept = 100;
 
+    /// <summary>The embedded files that run beside Ansible in the sandbox.</summary>
+    private static readonly string[] MachineFiles =
+        ["start", "ssh", "cavra.py", "cavra_diff.py", "cavra_progress.py", "cavra_setup.py", "cavra_vault.py"];
+
     /// <inheritdoc/>
     public override string Name => "ansible";
 
@@ -144,6 +148,8 @@ public sealed class AnsibleConnector : StepConnector
         var ofHosts = call.OfHosts.IsDefault ? [] : call.OfHosts.Select(c => PlaybookCall.Read(c.Argv, out _)!.Variables).ToList();
         var become = call.Become is { } account ? new[] { "--become", $"--become-user={account}" } : [];
         var forks = Math.Clamp(call.Hosts.Length, 1, MostForks).ToString(CultureInfo.InvariantCulture);
+        var reach = new PlaybookReach(call);
+        var routes = reach.Routes;
         return new ConnectorLaunch
         {
             Argv =
@@ -154,17 +160,19 @@ public sealed class AnsibleConnector : StepConnector
             ],
             Files =
             [
-                new("start", Machine("start")), new("ssh", Machine("ssh")), new("cavra.py", Machine("cavra.py")),
+                .. MachineFiles.Select(name => new ConnectorFile(name, Machine(name))),
                 new("inventory.yml", PlaybookInventory.Write(call.Step.Hosts, others)),
-                new("others", string.Concat(others.Select(o => o.Address).Except(call.Step.Hosts.Select(h => h.Address)).Select(a => $" {a} "))),
+                new("others", string.Concat(reach.ForeignNames.Select(name => $" {name} "))),
                 new("limit", string.Concat(call.Hosts.Select(h => h.Name + "\n"))),
-                .. SshConfiguration.OfMany(call.Step.Hosts, keeps: call.Hosts.Length <= MostKept),
+                .. SshConfiguration.OfMany(call.Step.Hosts, routes, keeps: call.Hosts.Length <= MostKept),
                 .. variables.Index().Where(v => v.Item.Text[0] != '@').Select(v => new ConnectorFile(v.Item.Name, ofHosts.Count == 0
                     ? PlaybookVariables.File(v.Item.Text)
                     : PlaybookVariables.FileOfHosts(v.Index, [.. call.Hosts.Zip(ofHosts, (host, own) => (host.Name, own[v.Index]))]))),
             ],
             Input = "",
-            Network = NetworkOf(call.Hosts),
+            Network = reach.Network,
+            Routes = routes,
+            WithheldCredentials = reach.JumpHostKeys,
             TellsOfHosts = true,
         };
     }
@@ -177,7 +185,7 @@ public sealed class AnsibleConnector : StepConnector
     public override ConnectorFailure? Failure(ConnectorCall call, ConnectorEnd end)
     {
         if (call.Host is { } host)
-            return end.Told ? PlaybookFailure.Unreachable(host, end.Said) : PlaybookFailure.NotNamed(call, host);
+            return end.Told ? PlaybookFailure.Unreachable(host, end) : PlaybookFailure.NotNamed(call, host);
         return end.Told || end.ExitCode == 0 || end.EndedBy != StepStop.None ? null : PlaybookFailure.OfAll(end);
     }
 

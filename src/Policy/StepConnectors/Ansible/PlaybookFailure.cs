@@ -28,9 +28,14 @@ internal static partial class PlaybookFailure
     }
 
     /// <summary>It did not reach a host.</summary>
-    public static ConnectorFailure Unreachable(PlannedHost host, string said) => HostKeys.Changed(host, said) is { } changed
-        ? new(StepOutcome.NotRun, StepReason.HostKeyChanged, changed)
-        : new(StepOutcome.NotRun, StepReason.Unreachable, $"{host.Name} cannot be reached: {said}");
+    public static ConnectorFailure Unreachable(PlannedHost host, ConnectorEnd end)
+    {
+        var jump = host.Way.Skip(1).FirstOrDefault(next => next.Name == end.At);
+        if (HostKeys.Changed(jump ?? host, end.Said) is { } changed)
+            return new(StepOutcome.NotRun, StepReason.HostKeyChanged, changed);
+        var reason = jump is null ? end.Said : $"its jump host {jump.Name}: {ServerWords.Of(end.Said)}";
+        return new(StepOutcome.NotRun, StepReason.Unreachable, $"{host.Name} cannot be reached: {reason}");
+    }
 
     /// <summary>None of its plays is for a host.</summary>
     public static ConnectorFailure NotNamed(ConnectorCall call, PlannedHost host)

@@ -58,33 +58,32 @@ public static class SshConfiguration
     /// <summary>Configuration and known host keys for one host, however it is reached.</summary>
     internal static ImmutableArray<ConnectorFile> Files(PlannedHost host)
     {
-        var config = Entry(host, host.Name);
+        var config = Entry(host, host.Name, host.Address);
         if (host.Certificate)
             config += string.Concat(CertificateFiles.Select(file => $"  CertificateFile {ConnectorLaunch.Folder}/{file}\n"));
         return [new ConnectorFile(ConfigFile, config + Common), new ConnectorFile(KnownHostsFile, Known(host))];
     }
 
     /// <summary>
-    /// The same for many hosts and those on the way to them, for a client that opens its connections itself. Each host is known by its name, and by
-    /// its address where no other has that one.
+    /// The same for many hosts, for a client that opens its connections itself. Each host is known by its name, and by its address where no other
+    /// has that one. Jump hosts are not listed: the client reaches the hosts behind them through routes.
     /// </summary>
     /// <param name="keeps">Whether a connection stays open for a while.</param>
-    internal static ImmutableArray<ConnectorFile> OfMany(ImmutableArray<PlannedHost> hosts, bool keeps)
+    internal static ImmutableArray<ConnectorFile> OfMany(ImmutableArray<PlannedHost> hosts, ImmutableArray<ConnectorRoute> routes, bool keeps)
     {
-        var all = hosts.SelectMany(h => h.Way).DistinctBy(h => h.Name).ToList();
-        var addresses = all.ToLookup(h => h.Address, StringComparer.Ordinal);
+        var addresses = hosts.ToLookup(h => h.Address, StringComparer.Ordinal);
+        var routed = routes.ToDictionary(route => route.Way[^1].Host, route => route.LocalAddress, StringComparer.Ordinal);
         var config = new StringBuilder();
-        foreach (var host in all)
+        foreach (var host in hosts)
         {
-            config.Append(Entry(host, addresses[host.Address].Count() == 1 ? $"{host.Name} {host.Address}" : host.Name));
+            var names = addresses[host.Address].Count() == 1 ? $"{host.Name} {host.Address}" : host.Name;
+            config.Append(Entry(host, names, routed.GetValueOrDefault(host.Name, host.Address)));
             foreach (var file in host.Certificate ? FilesOf(host.Name) : [])
                 config.Append(CultureInfo.InvariantCulture, $"  CertificateFile {ManyCertificates}/{file}\n");
-            if (host.Jump is { } jump)
-                config.Append(CultureInfo.InvariantCulture, $"  ProxyJump {jump.Name}\n");
         }
 
         config.Append(Careful).Append(keeps ? "  ControlMaster auto\n  ControlPersist 30\n" : "  ControlMaster no\n");
-        return [new ConnectorFile(ConfigFile, config.ToString()), new ConnectorFile(KnownHostsFile, string.Concat(all.Select(Known)))];
+        return [new ConnectorFile(ConfigFile, config.ToString()), new ConnectorFile(KnownHostsFile, string.Concat(hosts.Select(Known)))];
     }
 
     /// <summary>What a client on the worker connects to first on its way to a host, <c>host:port</c>.</summary>
@@ -97,9 +96,9 @@ public static class SshConfiguration
 
     private static string Known(PlannedHost host) => string.Concat(host.HostKeys.Select(key => $"{host.Name} {key}\n"));
 
-    private static string Entry(PlannedHost host, string names) => string.Create(CultureInfo.InvariantCulture, $"""
+    private static string Entry(PlannedHost host, string names, string address) => string.Create(CultureInfo.InvariantCulture, $"""
             Host {names}
-              HostName {host.Address}
+              HostName {address}
               Port {host.Port}
               User {host.User}
               HostKeyAlias {host.Name}

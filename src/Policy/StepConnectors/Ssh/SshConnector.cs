@@ -139,7 +139,7 @@ public sealed class SshConnector : StepConnector
     public static string ForcedCommand(ConnectorCall call, PlannedHost login) =>
         login.Name == call.Host!.Name ? ApprovedScript.Launcher(new SshConnector().Launch(call).Input!) : "/bin/false";
 
-    private static ConnectorLogin Login(PlannedHost host) => new(host.Name, host.Address, host.Port, SshConfiguration.KeyOf(host))
+    internal static ConnectorLogin Login(PlannedHost host) => new(host.Name, host.Address, host.Port, SshConfiguration.KeyOf(host))
     {
         NeedsCertificate = host.Certificate,
         Argv = ["ssh", "-F", $"{ConnectorLaunch.Folder}/{SshConfiguration.ConfigFile}", "-N", host.Name],

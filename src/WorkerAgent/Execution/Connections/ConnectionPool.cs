@@ -67,6 +67,41 @@ internal sealed class ConnectionPool(ISandboxLauncher launcher, TimeProvider tim
         }
     }
 
+    /// <summary>Opens a TCP connection to the last host of a way through the jump hosts before it. It does not log in to that host.</summary>
+    /// <param name="request">The sandbox for the logins at the jump hosts, with their credentials.</param>
+    /// <param name="report">Receives the reason of a failure, or null after a success.</param>
+    /// <exception cref="IOException">A login failed, or the last jump host did not connect.</exception>
+    internal async Task<IConnectionSide> ForwardAsync(
+        SandboxRequest request, ImmutableArray<ConnectorLogin> way, Action<RouteFailure?> report, CancellationToken cancellationToken)
+    {
+        var jumps = LoginsOf(request, way)[..^1];
+        var held = new List<JumpLogin>();
+        var at = jumps[0].Host;
+        try
+        {
+            foreach (var jump in jumps)
+            {
+                at = jump.Host;
+                held.Add(await jump.Jump!.Take(jump.LogIn, cancellationToken));
+                if (await held[^1].Connection is { IsAlive: false } refused)
+                    throw new IOException(refused.Problem);
+            }
+
+            var connection = await jumps[^1].Jump!.Connect(jumps[^1].LogIn, way[^1].Address, way[^1].Port, cancellationToken);
+            report(null);
+            return connection;
+        }
+        catch (Exception error) when (error is IOException or SandboxException)
+        {
+            report(new RouteFailure(at, error.Message));
+            throw new IOException(error.Message, error);
+        }
+        finally
+        {
+            held.ForEach(login => login.Leave());
+        }
+    }
+
     /// <summary>Ends the connections that a session has kept, and its logins at jump hosts.</summary>
     /// <param name="folder">The session's work folder.</param>
     internal async Task End(string folder)
@@ -223,3 +258,8 @@ internal sealed class ConnectionPool(ISandboxLauncher launcher, TimeProvider tim
         internal ITimer Timer { get; set; } = null!;
     }
 }
+
+/// <summary>Why a host behind a jump host was not reached.</summary>
+/// <param name="JumpHost">The jump host that refused the login or did not connect to the next host.</param>
+/// <param name="Message">What the SSH client reported. Not redacted.</param>
+internal sealed record RouteFailure(string JumpHost, string Message);

@@ -54,9 +54,10 @@ internal sealed class EgressProxy : IAsyncDisposable
         {
             while (true)
             {
-                await _places.WaitAsync(_stop.Token);
                 running.RemoveAll(task => task.IsCompleted);
-                if (await Accept(listener) is { } inside) running.Add(Carry(inside, target));
+                if (await Accept(listener) is not { } inside) continue;
+                await WaitForPlaceAsync(inside);
+                running.Add(Carry(inside, target));
             }
         }
         catch (Exception error) when (error is OperationCanceledException or SocketException or ObjectDisposedException)
@@ -65,6 +66,20 @@ internal sealed class EgressProxy : IAsyncDisposable
         }
 
         await Task.WhenAll(running);
+    }
+
+    /// <summary>Only an accepted connection takes a place: a sandbox can have more listeners than places.</summary>
+    private async Task WaitForPlaceAsync(Socket accepted)
+    {
+        try
+        {
+            await _places.WaitAsync(_stop.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            accepted.Dispose();
+            throw;
+        }
     }
 
     /// <summary>The next connection; null when it cannot be had now, such as for want of a free file descriptor. It waits until it can.</summary>
@@ -77,7 +92,6 @@ internal sealed class EgressProxy : IAsyncDisposable
         catch (SocketException error) when (!_stop.IsCancellationRequested)
         {
             Problem = $"connections of the step wait: {error.Message}";
-            _places.Release();
             await Task.Delay(Pause, _stop.Token);
             return null;
         }

@@ -4,11 +4,19 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import select
 import sys
+from collections.abc import Iterator
 from typing import Any
 
+from ansible import context
+from ansible.errors import AnsibleError
 from ansible.plugins.callback import CallbackBase
+
+from cavra_diff import describe_masked, render_diff
+from cavra_progress import PlaybookProgress
+from cavra_vault import masker
 
 DOCUMENTATION = """
 name: cavra
@@ -17,8 +25,18 @@ short_description: a line of JSON for each event on a host
 description: For the worker that runs the playbook, not for people.
 """
 
-# Of one text that a module returned. What is longer is in the module's own log on the host.
-MOST_CHARACTERS = 16 * 1024
+# The worker replaces the rest of a longer text with a note and a digest.
+MAX_TEXT_LENGTH = 64 * 1024
+# A preview may print 1 MiB for each host. After half of that, only the start of each text is shown.
+MAX_HOST_LENGTH = 512 * 1024
+MAX_LATE_TEXT_LENGTH = 2 * 1024
+MAX_REASON_LENGTH = 2000
+# The worker reads events of up to 256 KiB, and JSON needs up to 12 bytes for a character.
+MAX_EVENT_LENGTH = 20 * 1024
+INDENT = " " * 12
+# Names that Ansible generates on the worker and on the hosts.
+RANDOM_NAME = re.compile(r"(?<=/ansible-local-)\w+(?:/tmp\w{8})?|(?<=/ansible-tmp-)[\d.]+-[\d-]+|(?<=_payload_)\w{8}(?=/)")
+RANDOM_PLACEHOLDER = "XXXXXXXX"
 # The worker closes this pipe when the step is to stop.
 STOP_PIPE = 3
 
@@ -30,9 +48,16 @@ class CallbackModule(CallbackBase):
 
     def __init__(self) -> None:
         super().__init__()
+        if not masker.is_installed:
+            raise AnsibleError("The cavra_setup inventory plugin did not load, so vault values cannot be masked.")
         self._mark = os.environ["CAVRA_MARK"]
         self._problem: dict[str, str] = {}
         self._meant: dict[str, str] = {}
+        self._progress = PlaybookProgress()
+        self._remaining_playbooks = list(context.CLIARGS["args"])
+        self._last_failure = ""
+        self._shown_length: dict[str, int] = {}
+        self._temporary_paths: dict[str, str] = {}
 
     def _tell(self, host: str, **event: Any) -> None:
         sys.stdout.write(f"{self._mark} {json.dumps({'host': host, **event})}\n")
@@ -43,6 +68,13 @@ class CallbackModule(CallbackBase):
             for host in self._meant:
                 self._tell(host, end="stopped", detail="stopped between two tasks")
             raise KeyboardInterrupt
+
+    def v2_playbook_on_start(self, playbook: Any) -> None:
+        del self._remaining_playbooks[:1]
+        self._progress.start_playbook(playbook)
+
+    def v2_playbook_on_no_hosts_matched(self) -> None:
+        self._progress.skip_play()
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
         manager = play.get_variable_manager()
@@ -60,6 +92,7 @@ class CallbackModule(CallbackBase):
         self._tell(host.get_name(), busy=True)
 
     def v2_runner_on_ok(self, result: Any) -> None:
+        self._remember_temporary_path(result)
         self._ended(result, "changed" if result._result.get("changed") else "ok")
 
     def v2_runner_on_skipped(self, result: Any) -> None:
@@ -67,14 +100,15 @@ class CallbackModule(CallbackBase):
 
     def v2_runner_on_failed(self, result: Any, ignore_errors: bool = False) -> None:
         if not ignore_errors:
-            self._problem[result._host.get_name()] = f"{name_of(result)}: {reason_of(result._result)}"
+            self._record_problem(result, f"{name_of(result)}: {reason_of(result._result)}")
         self._ended(result, "ignored" if ignore_errors else "failed")
 
     def v2_runner_on_unreachable(self, result: Any) -> None:
-        self._problem[result._host.get_name()] = reason_of(result._result)
+        self._record_problem(result, reason_of(result._result))
         self._ended(result, "unreachable")
 
     def v2_runner_item_on_ok(self, result: Any) -> None:
+        self._remember_temporary_path(result)
         self._item(result, "changed" if result._result.get("changed") else "ok")
 
     def v2_runner_item_on_failed(self, result: Any) -> None:
@@ -85,25 +119,57 @@ class CallbackModule(CallbackBase):
         self._say(result, "again", f"{name_of(result)}: {left} tries left")
 
     def v2_on_file_diff(self, result: Any) -> None:
-        found = result._result.get("results") if result._task.loop else [result._result]
-        for one in found or []:
-            if one.get("diff") and one.get("changed"):
-                self._lines(result, self._get_diff([without_places(d) for d in in_list(one["diff"])]))
+        # For a loop, Ansible calls this once for each item, with the result of that item.
+        found = result._result
+        for diff in in_list(found["diff"]) if found.get("diff") and found.get("changed") else []:
+            try:
+                text = render_diff(diff, lambda entry: self._remove_random_names(self._get_diff(entry)))
+            except (AttributeError, TypeError, ValueError):
+                # Ansible would only warn about a diff that it cannot format, and the preview would lack this change.
+                self._lines(result, json.dumps(diff, indent=2, default=str, ensure_ascii=False))
+                continue
+            if text:
+                self._send_block(result, text)
 
     def v2_playbook_on_stats(self, stats: Any) -> None:
-        for host in self._meant:
+        # Ansible calls this after each playbook of the command. The last report for a host counts.
+        aborted = self._progress.find_aborted_hosts()
+        for host in dict.fromkeys([*self._meant, *sorted(aborted)]):
             count = stats.summarize(host)
             tasks = sum(count[kind] for kind in ("ok", "failures", "unreachable", "skipped", "rescued", "ignored"))
-            end = (
-                "unreachable" if count["unreachable"] else
-                "failed" if count["failures"] else
-                "ok" if tasks else
-                "waiting"
-            )
             recap = " ".join(f"{kind}={number}" for kind, number in count.items() if number or kind in ("ok", "changed"))
             if tasks:
                 self._tell(host, text=recap + "\n")
-            self._tell(host, end=end, detail=recap if end == "ok" else self._problem.get(host, ""))
+            if count["unreachable"] or count["failures"]:
+                self._tell(host, end="unreachable" if count["unreachable"] else "failed", detail=self._problem.get(host, ""))
+            elif not tasks:
+                self._tell(host, end="waiting", detail=self._last_failure)
+            elif host in aborted:
+                self._tell(host, end="failed", detail=f"Ansible aborted the playbook on this host{self._last_failure}")
+            elif self._remaining_playbooks:
+                self._tell(host, end="failed", detail=f"Ansible did not complete {self._remaining_playbooks[0]}{self._last_failure}")
+            else:
+                self._tell(host, end="ok", detail=recap)
+
+    def _record_problem(self, result: Any, text: str) -> None:
+        host = result._host.get_name()
+        self._problem[host] = " ".join(make_printable(masker.mask(text)).split())[:MAX_REASON_LENGTH]
+        self._last_failure = f" after a failure on {host}: {self._problem[host]}"
+
+    def _remember_temporary_path(self, result: Any) -> None:
+        """Notes the path that a `tempfile` or `mktemp` task created. It is different in each run of a preview."""
+        found = result._result
+        command = found.get("cmd") or ""
+        program = command.split()[:1] if isinstance(command, str) else command[:1]
+        is_mktemp = any(os.path.basename(str(word)) == "mktemp" for word in program)
+        path = found.get("path") if result._task.action.rpartition(".")[2] == "tempfile" else found.get("stdout") if is_mktemp else None
+        if isinstance(path, str) and path.startswith("/") and "\n" not in path:
+            self._temporary_paths[path] = f"{os.path.dirname(path)}/{RANDOM_PLACEHOLDER}"
+
+    def _remove_random_names(self, text: str) -> str:
+        for path, placeholder in self._temporary_paths.items():
+            text = text.replace(path, placeholder)
+        return RANDOM_NAME.sub(RANDOM_PLACEHOLDER, text)
 
     def _ended(self, result: Any, word: str) -> None:
         found = result._result
@@ -135,22 +201,53 @@ class CallbackModule(CallbackBase):
                 self._lines(result, text if isinstance(text, str) else json.dumps(text, indent=2, default=str, ensure_ascii=False))
 
     def _say(self, result: Any, word: str, text: str) -> None:
-        self._tell(result._host.get_name(), text=f"{word:<12}{text}\n")
+        text = self._remove_random_names(text)
+        masked = masker.mask(text)
+        line = re.sub(r"\s*\n\s*", " ", masked) + ("" if masked == text else f" {describe_masked(text)}")
+        self._send_text(result, f"{word:<12}{line}\n")
 
     def _lines(self, result: Any, text: str) -> None:
-        lines = text[:MOST_CHARACTERS].rstrip("\n").split("\n")
-        self._tell(result._host.get_name(), text="".join(f"            {line}\n" for line in lines))
+        lines = self._remove_random_names(text).rstrip("\n").split("\n")
+        masked = masker.mask("\n".join(lines)).split("\n")
+        hidden = [line for line, shown in zip(lines, masked) if line != shown]
+        self._send_block(result, "\n".join([*masked, describe_masked("\n".join(hidden))] if hidden else masked))
+
+    def _send_block(self, result: Any, text: str) -> None:
+        self._send_text(result, "".join(f"{INDENT}{line}\n" for line in text.rstrip("\n").split("\n")))
+
+    def _send_text(self, result: Any, text: str) -> None:
+        """Sends masked text. The worker redacts the omitted part before it computes the digest, which therefore reveals no credential."""
+        host = result._host.get_name()
+        used = self._shown_length.get(host, 0)
+        text = make_printable(text)
+        limit = MAX_TEXT_LENGTH if used < MAX_HOST_LENGTH else MAX_LATE_TEXT_LENGTH
+        # Never cut within a line: the worker could not recognize half of a credential.
+        shown = text if len(text) <= limit else text[: text.rfind("\n", 0, limit) + 1]
+        self._shown_length[host] = used + len(shown)
+        for part in split_event(shown):
+            self._tell(host, text=part)
+        if shown != text:
+            for part in split_event(text[len(shown):]):
+                self._tell(host, omitted=part)
+            self._tell(host, truncated=True)
+
+
+def split_event(text: str) -> Iterator[str]:
+    """Splits a text into parts that fit an event, at line ends where possible."""
+    start = 0
+    while start < len(text):
+        end = text.rfind("\n", start, start + MAX_EVENT_LENGTH) + 1 or start + MAX_EVENT_LENGTH
+        yield text[start:end]
+        start = end
+
+
+def make_printable(text: str) -> str:
+    """Escapes bytes that are not valid UTF-8. Ansible represents them as lone surrogates, which the worker cannot read."""
+    return text.encode("utf-8", "backslashreplace").decode()
 
 
 def in_list(found: Any) -> list[Any]:
     return found if isinstance(found, list) else [found]
-
-
-def without_places(diff: Any) -> Any:
-    """Where a rendered template lay on this machine says nothing, and is another place each time."""
-    if not isinstance(diff, dict) or "/ansible-local-" not in str(diff.get("after_header", "")):
-        return diff
-    return {**diff, "after_header": diff.get("before_header", "")}
 
 
 def is_unseen(found: dict[str, Any]) -> bool:
@@ -168,4 +265,4 @@ def reason_of(found: dict[str, Any]) -> str:
         # What people look for is what the command said last.
         said = (found.get("stderr") or found.get("stdout") or "").split("\n")
         text = f"exit code {found['rc']}" + "".join(f": {line}" for line in said[-1:] if line)
-    return " ".join(str(text).split())[:2000]
+    return str(text).strip()

@@ -1,0 +1,82 @@
+"""Prepares the Ansible process. An inventory plugin is the first code that Ansible loads after it has read the vault passwords."""
+
+from __future__ import annotations
+
+import os
+import sys
+from pathlib import Path
+from typing import Any
+
+from ansible.plugins.action import ActionBase
+from ansible.plugins.become import BecomeBase
+from ansible.plugins.inventory import BaseInventoryPlugin
+from ansible.utils.display import Display
+from ansible.utils.hashing import checksum
+
+sys.path.append(os.path.dirname(os.path.realpath(__file__)))
+
+from cavra_diff import CHECKSUMS, SKIPPED_KEYS  # noqa: E402
+from cavra_vault import masker  # noqa: E402
+
+DOCUMENTATION = """
+name: cavra_setup
+short_description: prepares the process and adds no hosts
+description: Used by the worker that runs the playbook.
+"""
+
+# Ansible wraps messages at this width, and could otherwise split a secret before it is masked.
+DISPLAY_COLUMNS = 100_000
+
+
+class InventoryModule(BaseInventoryPlugin):
+    NAME = "cavra_setup"
+
+    def verify_file(self, path: str) -> bool:
+        return os.path.basename(path) == os.path.basename(__file__)
+
+    def parse(self, inventory: Any, loader: Any, path: str, cache: bool = True) -> None:
+        # The task `meta: refresh_inventory` parses the inventory again.
+        if masker.is_installed:
+            return
+        masker.install(loader._vault, Path.cwd())
+        mask_messages()
+        add_checksums_to_skipped_diffs()
+        accept_sudo_rs_prompt()
+
+
+def mask_messages() -> None:
+    """Masks warnings, errors and verbose output, which do not pass through the callback."""
+    original = Display.display
+
+    def display(self: Any, msg: Any, *args: Any, **kwargs: Any) -> Any:
+        return original(self, masker.mask(msg) if isinstance(msg, str) else msg, *args, **kwargs)
+
+    Display.display = display
+    Display().columns = DISPLAY_COLUMNS
+
+
+def add_checksums_to_skipped_diffs() -> None:
+    """Ansible shows no diff for large and binary files. Checksums let the preview digest cover their content anyway."""
+    original = ActionBase._get_diff_data
+
+    def get_diff_data(self: Any, destination: str, source: str, task_vars: Any, *args: Any, **kwargs: Any) -> Any:
+        diff = original(self, destination, source, task_vars, *args, **kwargs)
+        if any(key in diff for key in SKIPPED_KEYS):
+            current = self._execute_remote_stat(destination, all_vars=task_vars, follow=True, checksum=True)
+            diff[CHECKSUMS] = f"{destination} {current.get('checksum')} {checksum(source)}"
+        return diff
+
+    ActionBase._get_diff_data = get_diff_data
+
+
+def accept_sudo_rs_prompt() -> None:
+    """sudo-rs wraps the requested prompt as "[sudo: PROMPT] Password: ", which older versions of Ansible wait for in vain."""
+    original = BecomeBase.check_password_prompt
+
+    def check_password_prompt(self: Any, b_output: bytes) -> bool:
+        if self.prompt and f"[sudo: {self.prompt}]".encode() in b_output:
+            self.fail = (*self.fail, "Authentication failed, try again.")
+            return True
+        return bool(original(self, b_output))
+
+    BecomeBase.check_password_prompt = check_password_prompt

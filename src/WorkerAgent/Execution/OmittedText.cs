@@ -1,0 +1,33 @@
+using System.Security.Cryptography;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.StepData;
+
+namespace Cavra.Actors.WorkerAgent.Execution;
+
+/// <summary>
+/// Summarizes the part of a long text that is not shown. The summary contains a digest, so the approval of a preview also covers that part.
+/// </summary>
+internal sealed class OmittedText(StepRun step)
+{
+    private const int ShownDigestLength = 32;
+    private string _digest = "";
+    private long _lines;
+
+    /// <summary>Adds the next part. Like the preview digest, this one covers redacted text without the lines that the preview ignores.</summary>
+    internal void Append(string redacted)
+    {
+        var rule = step.Planned!.Outputs.IsDefault ? null : step.Planned.Outputs.FirstOrDefault(output => !output.Ignore.IsDefault);
+        var part = StepOutputReader.Read(rule ?? new StepOutputRule("", null, null, null) { Ignore = [] }, redacted, out _);
+        _digest = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(_digest + part)));
+        _lines += redacted.AsSpan().Count('\n');
+    }
+
+    /// <summary>Returns the line that replaces the parts added so far, and starts over.</summary>
+    internal string TakeSummary()
+    {
+        var count = _lines == 1 ? "1 more line is" : string.Create(CultureInfo.InvariantCulture, $"{_lines} more lines are");
+        var summary = $"            [truncated: {count} not shown, digest {_digest[..Math.Min(_digest.Length, ShownDigestLength)]}]\n";
+        (_digest, _lines) = ("", 0);
+        return summary;
+    }
+}

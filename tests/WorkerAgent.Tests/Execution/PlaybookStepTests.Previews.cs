@@ -1,0 +1,140 @@
+using System.Diagnostics;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing.Ssh;
+using Cavra.Actors.WorkerAgent.Sandbox;
+
+namespace Cavra.Actors.WorkerAgent.Tests.Execution;
+
+// What a preview shows, and what its digest covers.
+public sealed partial class PlaybookStepTests
+{
+    private const string VaultPassword = "correct horse";
+
+    [SshHostsFact]
+    public async Task Preview_WithLoopsAndTemporaryPaths_ShowsEveryDiff_AndHasAStableDigest()
+    {
+        const string Play = """
+            - hosts: all
+              gather_facts: false
+              tasks:
+                - {copy: {src: "{{ item }}", dest: "/tmp/looped-{{ item }}"}, loop: [one, two]}
+                - {tempfile: {}, register: scratch, check_mode: false}
+                - debug: {msg: "{{ playbook_dir }} {{ scratch.path }}"}
+            """;
+        var folder = CreateFolder(("files/one", "first file\n"), ("files/two", "second file\n"));
+
+        var (first, second) = (await PreviewAsync(Play, folder), await PreviewAsync(Play, folder));
+
+        first.Output.ShouldContain("+first file\n");
+        first.Output.ShouldContain("+second file\n");
+        second.ShouldBe(first);
+    }
+
+    [SshHostsFact]
+    public async Task Preview_OfContentThatIsNotShown_MarksIt_AndItsDigestCoversIt()
+    {
+        const string Play = """
+            - hosts: all
+              gather_facts: false
+              tasks: [{copy: {content: "new\n", dest: "/tmp/unshown-{{ item }}"}, loop: [long, binary]}]
+            """;
+        await machines.Hosts.Run("web-1", "seq 9000 >/tmp/unshown-long; head -c 9 /dev/zero >/tmp/unshown-binary");
+
+        var approved = await PreviewAsync(Play, CreateFolder());
+        await machines.Hosts.Run("web-1", "sed -i s/8999/edit/ /tmp/unshown-long; echo x >>/tmp/unshown-binary");
+        var changed = await PreviewAsync(Play, CreateFolder());
+
+        changed.Output.ShouldNotContain("edit");
+        changed.Digest.ShouldNotBe(approved.Digest);
+        changed.Output.Split('\n').Except(approved.Output.Split('\n'), StringComparer.Ordinal).Select(line => line.Trim().Split(' ')[0])
+            .ShouldBe(["[truncated:", "[content"]);
+    }
+
+    [SshHostsFact]
+    public async Task Preview_WithVaultValues_MasksThem_AndItsDigestCoversThem()
+    {
+        const string Play = """
+            - hosts: all
+              gather_facts: false
+              vars_files: [inline.yml]
+              tasks:
+                - template: {src: app.j2, dest: /tmp/vault-app}
+                - template: {src: encrypted.j2, dest: /tmp/vault-template}
+                - copy: {src: encrypted, dest: /tmp/vault-copy}
+                - {debug: {msg: "{{ item.value | b64encode }}"}, loop: [{value: "{{ quoted }}"}]}
+                - {command: "ls {{ inline }}", check_mode: false, ignore_errors: true}
+            """;
+        var folder = CreateFolder(
+            ("group_vars/all.yml", "cache: hush-1\nquoted: 'hush \"2\" ü'\nlines: |\n  hush-3\n  hush-4\n"),
+            ("app.j2", "port 6380\nmasterauth {{ cache }}\nworkers 4\n{{ lines }}{{ quoted | to_json }}\n"),
+            ("encrypted.j2", "hush-5 on {{ inventory_hostname }}\n"), ("encrypted", "hush-6\nhush-7\n"), ("inline.yml", "hush-8"));
+        await EncryptAsync(folder, "group_vars/all.yml", "encrypted.j2", "encrypted", "inline.yml");
+        var inline = Path.Combine(folder, "inline.yml");
+        await File.WriteAllLinesAsync(inline, ["inline: !vault |", .. (await File.ReadAllLinesAsync(inline)).Select(line => "  " + line)]);
+        const string Previous = "printf 'port 6379\\nmasterauth hush-%s\\nworkers 4\\n' $n >/tmp/vault-app; echo hush-0 >/tmp/vault-copy";
+        await machines.Hosts.Run("web-1", "n=old; " + Previous);
+
+        var (approved, repeated) = (await PreviewAsync(Play, folder), await PreviewAsync(Play, folder));
+        await machines.Hosts.Run("web-1", "n=other; " + Previous);
+        var changed = await PreviewAsync(Play, folder);
+
+        approved.Output.ShouldNotContain("hush");
+        approved.Output.ShouldNotContain(Convert.ToBase64String("hush \"2\" ü"u8));
+        approved.Output.ShouldContain("-port 6379\n            -masterauth ***\n            +port 6380\n            +masterauth ***\n");
+        approved.Output.ShouldContain("diff hidden: the content comes from Ansible Vault (lines removed: 1, added: 2)");
+        repeated.ShouldBe(approved);
+        changed.Digest.ShouldNotBe(approved.Digest);
+    }
+
+    [SshHostsFact]
+    public async Task VaultValue_InAnErrorOfAnsibleItself_IsMasked()
+    {
+        var folder = CreateFolder(("secrets.yml", "part: hush-with-hyphens\n"));
+        await EncryptAsync(folder, "secrets.yml");
+
+        var (end, said) = await Run(
+            "- import_playbook: '{{ part }}.yml'",
+            ["site.yml", "-e", "@secrets.yml", "--vault-password-file", "/run/cavra/credentials/cred-vault"],
+            change: step => step with { Credentials = [.. step.Credentials, new CredentialFile("cred-vault", Encoding.UTF8.GetBytes(VaultPassword))] },
+            folder: folder);
+
+        said.Text("stderr").ShouldContain("***.yml");
+        (said.Text("stderr") + said.Text("stdout") + end.Detail).ShouldNotContain("hush");
+    }
+
+    private static async Task EncryptAsync(string folder, params string[] files)
+    {
+        var password = folder + ".password";
+        await File.WriteAllTextAsync(password, VaultPassword);
+        var start = new ProcessStartInfo("ansible-vault", ["encrypt", "--vault-password-file", password, .. files])
+        {
+            WorkingDirectory = folder,
+            UseShellExecute = false,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            Environment = { ["LC_ALL"] = "C.UTF-8" },
+        };
+        using var limit = new CancellationTokenSource(Generous);
+        using var vault = Process.Start(start)!;
+        var error = await vault.StandardError.ReadToEndAsync(limit.Token);
+        await vault.WaitForExitAsync(limit.Token);
+        vault.ExitCode.ShouldBe(0, error);
+    }
+
+    private async Task<(string Output, string Digest)> PreviewAsync(string play, string folder)
+    {
+        var (end, said) = await Run(
+            play,
+            ["site.yml", "--check", "--diff", "--vault-password-file", "/run/cavra/credentials/cred-vault"],
+            [machines.Planned()[0]],
+            change: step => step with
+            {
+                Planned = step.Planned! with { Outputs = [new StepOutputRule("effect", null, null, null) { Ignore = [] }] },
+                Credentials = [.. step.Credentials, new CredentialFile("cred-vault", Encoding.UTF8.GetBytes(VaultPassword))],
+            },
+            folder: folder);
+        end.Outcome.ShouldBe(StepOutcome.Succeeded, end.Detail + said.Text("stderr"));
+        return (said.Text("stdout") + said.Text("stderr"), GetResult(said, "web-1").Outputs.Single().Value);
+    }
+}
