@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.StepConnectors.Ssh;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Hosts;
@@ -24,6 +25,7 @@ internal sealed class HostLogin(CliContext context, JsonElement host, IReadOnlyL
             return ([.. rights.Zip(answers, (right, answer) => right with
             {
                 Path = answer[3].StartsWith('/') ? answer[3] : null,
+                IsSudoRs = output.Split('\n').Any(line => line.StartsWith("sudo-rs", StringComparison.Ordinal)),
                 IsAllowed = answer[2] switch { "0" => true, "1" => false, _ => null },
             })], "");
         }
@@ -37,11 +39,12 @@ internal sealed class HostLogin(CliContext context, JsonElement host, IReadOnlyL
     private string Script(IReadOnlyList<HostRight> rights)
     {
         var isAsked = host.Text("become_method") != "doas" && host.Text("become_credential").Length == 0;
-        var script = new StringBuilder("PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin\n");
+        var script = new StringBuilder("PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin\nsudo -V </dev/null 2>&1 | grep '^sudo-rs'\n");
         foreach (var (number, right) in rights.Index())
         {
             var words = right.Command.Shell ? ["/bin/sh"] : right.Command.Argv;
-            var command = ShellQuoting.FormatCommand(words.Select(w => w.Replace(InputFile.Folder, "/tmp/cavra.0123456789", StringComparison.Ordinal)));
+            var folder = AllowingLine.GetInputFolder(host.Text("user"), right.Account, right.Command);
+            var command = ShellQuoting.FormatCommand(words.Select(w => w.Replace(InputFile.Folder, folder, StringComparison.Ordinal)));
             var list = $"sudo -n -l -u {ShellQuoting.Quote(right.Account)} -- {command} </dev/null >/dev/null 2>&1; said=$?\n";
             script.Append(isAsked ? list : "said=2\n");
             script.Append(CultureInfo.InvariantCulture, $"printf 'right {number} %s %s\\n' \"$said\" \"$(command -v {ShellQuoting.Quote(words[0])})\"\n");

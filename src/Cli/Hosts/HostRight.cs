@@ -20,6 +20,9 @@ internal sealed record HostRight(long Step, bool IsRollback, string Account, Ste
     /// <summary>Whether the host allows it; null when that is not known.</summary>
     internal bool? IsAllowed { get; init; }
 
+    /// <summary>Whether the host's sudo is sudo-rs.</summary>
+    internal bool IsSudoRs { get; init; }
+
     /// <summary>All that the steps of a previewed plan need on a host.</summary>
     internal static IReadOnlyList<HostRight> Of(JsonElement plan, JsonElement host)
     {
@@ -47,7 +50,8 @@ internal sealed record HostRight(long Step, bool IsRollback, string Account, Ste
         Account,
         Command,
         Path,
-        Variables);
+        Variables,
+        IsSudoRs);
 
     private static StepCommand Read(JsonElement command) => command.ValueKind == JsonValueKind.String
         ? new StepCommand { Argv = [command.GetString()!], Shell = true }

@@ -148,6 +148,9 @@ public sealed record ConnectorLaunch
     /// </summary>
     public string? Input { get; init; }
 
+    /// <summary>The script to send instead of <see cref="Input"/> if an older API host signed the certificate; null if it is the same.</summary>
+    public string? EarlierInput { get; init; }
+
     /// <summary>Credential whose content is the first line of standard input, in front of <see cref="Input"/>; null for none.</summary>
     public string? Password { get; init; }
 
@@ -260,6 +263,9 @@ public sealed record ConnectorEnd(int? ExitCode, bool Began, int? Ended, string 
 
     /// <summary>The end of the command's own error output; empty without marks.</summary>
     public string Printed { get; init; } = "";
+
+    /// <summary>What the connector's own script printed after the exit code.</summary>
+    public string Report { get; init; } = "";
 
     /// <summary>Whether the other side was given the command. It may have run then, even if nothing was heard of it.</summary>
     public bool WasSent { get; init; }

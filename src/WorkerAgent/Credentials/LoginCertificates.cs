@@ -45,12 +45,14 @@ internal sealed class LoginCertificates(
             var request = new CertificateRequest(run, call.Host!.Name, way[i].Host, call.Nonce, _pair.PublicKey, what);
             var lines = i == way.Count - 1 ? await ask(request, cancellationToken) : await AtJumpHost(request).WaitAsync(cancellationToken);
             way[i] = AddFiles(way[i], lines);
+            if (i == way.Count - 1 && launch.EarlierInput is { } earlier && !lines.Any(line => ApprovedScript.IsAllowedBy(line, launch.Input!)))
+                launch = launch with { Input = earlier };
         }
 
         return launch with { Connection = connection with { Way = way.DrainToImmutable() } };
     }
 
-    /// <summary>For a process that logs in to several hosts itself. The certificates of the jump hosts go to the routes, not to the process.</summary>
+    /// <summary>For a process that logs in to several hosts itself. Only the routes get the certificates of jump hosts.</summary>
     private async Task<ConnectorLaunch> AddForOwnLoginsAsync(ConnectorLaunch launch, ConnectorCall call, CancellationToken cancellationToken)
     {
         CertificateRequest CreateRequest(PlannedHost host, PlannedHost login) =>

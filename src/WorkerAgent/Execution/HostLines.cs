@@ -122,7 +122,8 @@ internal sealed class HostLines : IDisposable
             case "unreachable" or null when end.Reason is not (StepReason.Timeout or StepReason.Cancelled):
                 return DescribeUnreached(host, facts, end);
             default:
-                return StepEnd.NotRun(end.Reason ?? StepReason.Cancelled, $"it ended before {host.Name} had its turn{(facts.End == "waiting" ? facts.Detail : "")}");
+                var cause = facts.End == "waiting" ? facts.Detail : "";
+                return StepEnd.NotRun(end.Reason ?? StepReason.Cancelled, $"it ended before {host.Name} had its turn{cause}");
         }
     }
 

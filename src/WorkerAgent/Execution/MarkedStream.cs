@@ -18,6 +18,7 @@ internal sealed class MarkedStream(Stream source, OutputMarks marks, MarkedStrea
     private readonly TaskCompletionSource _outputRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<byte> _said = [];
     private readonly List<byte> _digits = [];
+    private readonly List<byte> _report = [];
     private byte[] _rest = [];
     private ReadOnlyMemory<byte> _ready;
 
@@ -38,6 +39,9 @@ internal sealed class MarkedStream(Stream source, OutputMarks marks, MarkedStrea
 
     /// <summary>What stood before the begin mark.</summary>
     internal string Said => string.Concat(beside?.Said, Encoding.UTF8.GetString([.. _said]));
+
+    /// <summary>What followed the line with the exit code.</summary>
+    internal string Report => Encoding.UTF8.GetString([.. _report]);
 
     private bool IsPast { get; set; }
 
@@ -118,8 +122,14 @@ internal sealed class MarkedStream(Stream source, OutputMarks marks, MarkedStrea
     {
         foreach (var one in bytes)
         {
-            if (ExitCode is not null || Note is not null || _digits.Count == MostDigits)
+            if (_digits.Count == MostDigits || _report.Count == MostSaid)
                 return;
+            if (ExitCode is not null || Note is not null)
+            {
+                _report.Add(one);
+                continue;
+            }
+
             if (one != (byte)'\n')
             {
                 _digits.Add(one);

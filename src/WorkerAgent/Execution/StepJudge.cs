@@ -93,6 +93,7 @@ internal static class StepJudge
             WasSent = process.IsHeld,
             At = process.FailedAt,
             Note = marked.Note,
+            Report = running.Step.Redactor.Text(marked.Report),
             Printed = said.Error.Tail(SandboxStepExecutor.ResultTailCharacters),
         };
     }

@@ -174,6 +174,20 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
 
     private static StepRun OnHost(StepRun step, PlannedHost host) => step with { Hosts = [host], Planned = step.Planned! with { Hosts = [host] } };
 
+    /// <summary>During a rolling upgrade, an API host of the previous release allows only its own version of the script.</summary>
+    [SshHostsFact]
+    public async Task CertificateForTheEarlierScriptOnly_StillRunsTheCommandAsRoot()
+    {
+        var (end, output) = await Run(
+            "open", ["id", "-un"], step => step with { Planned = step.Planned! with { Become = "root" } }, isScript: false,
+            change: certificate => certificate with
+            {
+                Command = certificate.Command!.Remove(certificate.Command.IndexOf("case \" ", StringComparison.Ordinal) + 7, 65),
+            });
+
+        output.ShouldBe("root\n", end.Detail);
+    }
+
     private async Task<(StepEnd End, string Output)> Run(
         string host, ImmutableArray<string> argv, Func<StepRun, StepRun>? with = null, bool isScript = true,
         Func<SshCertificate, SshCertificate>? change = null, IReadOnlyList<SshAuthority>? signing = null,

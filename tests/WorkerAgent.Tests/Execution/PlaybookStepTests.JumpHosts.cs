@@ -44,7 +44,8 @@ public sealed partial class PlaybookStepTests
     [SshHostsFact]
     public async Task Playbook_DelegatesToOtherHostsOfTheStep_IncludingItsJumpHost()
     {
-        const string Play = "[{hosts: all, gather_facts: false, tasks: [{raw: touch /tmp/delegated, delegate_to: '{{ item }}', loop: [other, far-150]}]}]";
+        const string Play =
+            "[{hosts: all, gather_facts: false, tasks: [{raw: touch /tmp/delegated, delegate_to: '{{ item }}', loop: [other, far-150]}]}]";
         var (jump, planned) = (CreateJumpHost(), machines.Planned());
         var far = Enumerable.Range(1, 150).Select(number => planned[1] with { Name = $"far-{number}", Jump = jump });
 

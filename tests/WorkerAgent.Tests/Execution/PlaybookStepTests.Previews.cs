@@ -95,7 +95,7 @@ public sealed partial class PlaybookStepTests
         var (end, said) = await Run(
             "- import_playbook: '{{ part }}.yml'",
             ["site.yml", "-e", "@secrets.yml", "--vault-password-file", "/run/cavra/credentials/cred-vault"],
-            change: step => step with { Credentials = [.. step.Credentials, new CredentialFile("cred-vault", Encoding.UTF8.GetBytes(VaultPassword))] },
+            change: step => step with { Credentials = [.. step.Credentials, new("cred-vault", Encoding.UTF8.GetBytes(VaultPassword))] },
             folder: folder);
 
         said.Text("stderr").ShouldContain("***.yml");

@@ -41,9 +41,17 @@ public static class ApprovedScript
         } <&3 3<&- 2>/dev/null & } | exec SHELL 3<&-
         """;
 
+    /// <summary>Returns whether a certificate, as the line of its file, allows a script.</summary>
+    public static bool IsAllowedBy(string certificate, string script) =>
+        certificate.Split(' ') is [_, var data, ..] && System.Buffers.Text.Base64.IsValid(data)
+        && Convert.FromBase64String(data).AsSpan().IndexOf(Encoding.ASCII.GetBytes(ComputeHash(script))) >= 0;
+
+    private static string ComputeHash(string script) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(script)));
+
     /// <summary>The forced command of a certificate that allows one script.</summary>
-    public static string Launcher(string script) => LauncherText.ReplaceLineEndings("")
-        .Replace("KNOWN", Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(script))), StringComparison.Ordinal)
+    /// <param name="earlier">The script that a worker of the previous release sends for the same command, if it differs.</param>
+    public static string Launcher(string script, string? earlier = null) => LauncherText.ReplaceLineEndings("")
+        .Replace("KNOWN", earlier is null ? ComputeHash(script) : $"{ComputeHash(script)} {ComputeHash(earlier)}", StringComparison.Ordinal)
         .Replace("REFUSAL", Refusal, StringComparison.Ordinal);
 
     /// <summary>Starts a shell and gives it a script, with the data in its places.</summary>

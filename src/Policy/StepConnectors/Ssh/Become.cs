@@ -30,6 +30,9 @@ internal sealed record Become(string Account, BecomeMethod Method, bool HasPassw
             host.BecomeCredential is not null,
             [.. call.Step.Credentials.Select(c => c.Env).OfType<string>()],
             call.Command)
+        {
+            InputFolder = AllowingLine.GetInputFolder(host.User, account, call.Command),
+        }
         : null;
 
     /// <summary>
@@ -42,6 +45,15 @@ internal sealed record Become(string Account, BecomeMethod Method, bool HasPassw
     public static bool NeedsShell(StepCommand command, BecomeMethod method, int variables) =>
         command.Shell || (method == BecomeMethod.Doas && variables > 0);
 
+    /// <summary>Whether to build the script of format level 6. Older API hosts sign only that one, and older workers send it.</summary>
+    public bool IsLevel6 { get; init; }
+
+    /// <summary>The preferred folder for the input files of an argument list; null for a random one.</summary>
+    public string? InputFolder { get; init; }
+
+    /// <summary>Whether <see cref="SudoScript"/> starts the command.</summary>
+    public bool UsesSudoScript => Method == BecomeMethod.Sudo && !IsLevel6;
+
     /// <summary>The program's name.</summary>
     public string Program => Method.WireName();
 
@@ -50,6 +62,8 @@ internal sealed record Become(string Account, BecomeMethod Method, bool HasPassw
     {
         get
         {
+            if (UsesSudoScript)
+                return SudoScript.GetShell(this);
             var shell = UsesShell ? $"{Start} /bin/sh" : "/bin/sh";
             return HasPassword ? Ask.ReplaceLineEndings("").Replace("COMMAND", shell, StringComparison.Ordinal) : shell;
         }
@@ -62,5 +76,6 @@ internal sealed record Become(string Account, BecomeMethod Method, bool HasPassw
     /// <summary>Asks sudo whether it allows the command that follows, without running it; null where that cannot be asked again.</summary>
     public string? Check => Method == BecomeMethod.Sudo && !HasPassword ? $"sudo -n -l -u {Account} --" : null;
 
-    private string Kept => UsesShell || Variables.IsEmpty ? "" : $" --preserve-env={string.Join(',', Variables)}";
+    /// <summary>The option that passes the credentials on, with a leading space; empty if there are none.</summary>
+    public string Kept => UsesShell || Variables.IsEmpty ? "" : $" --preserve-env={string.Join(',', Variables)}";
 }

@@ -16,6 +16,20 @@ internal static class BecomeScript
     /// <summary>In place of an exit code: the host did not allow it.</summary>
     public const int Refused = 302;
 
+    /// <summary>Waits for <c>cavra_command</c> and stops it when the input ends. The caller closes the final <c>if</c>.</summary>
+    public static readonly string Wait = string.Create(CultureInfo.InvariantCulture, $$"""
+        ( trap 'exit 0' TERM; while read -r cavra_line; do :; done; trap '' TERM
+        setsid /bin/sh -c 'kill -ALRM "$1"' sh "$cavra_command"; exit 9 ) <&3 >/dev/null 2>&1 &
+        cavra_watcher=$!
+        wait "$cavra_command"; cavra_status=$?
+        kill "$cavra_watcher" 2>/dev/null; wait "$cavra_watcher"
+        if [ $? = 9 ]; then
+        cavra_status={{GoesOn}}
+        ps -A -o pid= -o pgid= -o ruid= 2>/dev/null | awk -v me=$$ '{ group[$1] = $2; user[$1] = $3 }
+        END { if (!(1 in group)) exit 1; for (id in group) if (group[id] == group[me] && user[id] != user[me]) exit 1 }' && cavra_status={{Stopped}}
+
+        """);
+
     /// <summary>Before the begin mark: the path of the command's program, for the line that would allow it.</summary>
     /// <param name="program">Its name, quoted.</param>
     public static string Look(Become become, string program) =>
@@ -27,23 +41,13 @@ internal static class BecomeScript
     /// <param name="words">Program and arguments, quoted.</param>
     public static string Run(Become become, string change, string words)
     {
+        if (become.UsesSudoScript)
+            return SudoScript.CreateRun(become, change, words);
         var script = new StringBuilder();
         // In the background, as only so its process id is known.
         script.Append("( ").Append(change).Append("exec ").Append(become.Start).Append(' ').Append(words);
         script.Append("\n) </dev/null 3<&- &\ncavra_command=$!\n");
-        script.Append("""
-            ( trap 'exit 0' TERM; while read -r cavra_line; do :; done; trap '' TERM
-            setsid /bin/sh -c 'kill -ALRM "$1"' sh "$cavra_command"; exit 9 ) <&3 >/dev/null 2>&1 &
-            cavra_watcher=$!
-            wait "$cavra_command"; cavra_status=$?
-            kill "$cavra_watcher" 2>/dev/null; wait "$cavra_watcher"
-            if [ $? = 9 ]; then
-            cavra_status=
-            """);
-        script.Append(GoesOn).Append('\n').Append("""
-            ps -A -o pid= -o pgid= -o ruid= 2>/dev/null | awk -v me=$$ '{ group[$1] = $2; user[$1] = $3 }
-            END { if (!(1 in group)) exit 1; for (id in group) if (group[id] == group[me] && user[id] != user[me]) exit 1 }' && cavra_status=
-            """).Append(Stopped).Append('\n');
+        script.Append(Wait);
         if (become.Check is { } check)
             script.Append("elif [ $cavra_status = 1 ] && ! ").Append(check).Append(' ').Append(words).Append(" >/dev/null 2>&1; then\ncavra_status=")
                 .Append(Refused).Append('\n');

@@ -27,6 +27,19 @@ internal static class RemoteScript
 
         """;
 
+    /// <summary>
+    /// The same with a name that a sudoers line can contain. A folder that a killed step left behind is replaced. If the name is in use, or belongs
+    /// to another account, the folder gets a random one.
+    /// </summary>
+    private const string MakeNamedFolder = """
+        cavra_lack() { rm -rf "$cavra_files"; echo 'its input files cannot be written there' >&2; exit 1; }
+        { [ -O "$cavra_files" ] && [ ! -L "$cavra_files" ] && read -r cavra_line <"$cavra_files/.pid" && ! kill -0 "$cavra_line" &&
+        rm -rf "$cavra_files"; } 2>/dev/null
+        mkdir -m 700 "$cavra_files" 2>/dev/null || cavra_files=$(mktemp -d /tmp/cavra.XXXXXXXXXX) || cavra_lack
+        echo $$ >"$cavra_files/.pid" || cavra_lack
+
+        """;
+
     /// <summary>Another account than root must be able to read what the command names.</summary>
     private const string OpenFolder = "chmod -R go+rX \"$cavra_files\"\n";
 
@@ -40,7 +53,8 @@ internal static class RemoteScript
         // A background command of a shell without job control reads /dev/null unless it is given another descriptor.
         script.Append("exec 3<&0\n");
         if (hasFiles)
-            script.Append(MakeFolder).Append(ConnectorLaunch.FilesMark);
+            script.Append(become?.InputFolder is { } named ? $"cavra_files={named}\n{MakeNamedFolder}" : MakeFolder)
+                .Append(ConnectorLaunch.FilesMark);
         if (become is null)
             AppendWatcher(script, hasFiles);
         else
@@ -58,7 +72,8 @@ internal static class RemoteScript
             .Append(Quoted(marks.End))
             .Append("; printf '%s%d\\n' ")
             .Append(Quoted(marks.End))
-            .Append(" $cavra_status >&2\n");
+            .Append(" $cavra_status >&2\n")
+            .Append(become is { UsesSudoScript: true } ? SudoScript.PrintReport : "");
         return script.Append("exit $cavra_status\n}\n").ToString();
     }
 

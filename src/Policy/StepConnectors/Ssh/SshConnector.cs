@@ -52,26 +52,34 @@ public sealed class SshConnector : StepConnector
         var become = Become.Of(call);
         var marks = new OutputMarks($"cavra-{call.Nonce}-begin\n", $"cavra-{call.Nonce}-end ");
         ImmutableArray<ConnectorLogin> way = [.. host.Way.Reverse().Select(Login)];
-        var shell = become?.Shell ?? "/bin/sh";
-        var script = RemoteScript.Of(
+        var input = CreateInput(call, become, marks);
+        var earlier = host.Certificate && become is not null ? CreateInput(call, become with { IsLevel6 = true, InputFolder = null }, marks) : input;
+        return new ConnectorLaunch
+        {
+            Argv = way[^1].Argv,
+            Connection = new ConnectorConnection(host.Certificate ? "/bin/sh" : become?.Shell ?? "/bin/sh", way),
+            Input = input,
+            EarlierInput = earlier == input ? null : earlier,
+            SendsData = host.Certificate,
+            Password = become is null ? null : host.BecomeCredential,
+            Network = [SshConfiguration.FirstStop(host)],
+            Files = way[^1].Files,
+            Marks = marks,
+        };
+    }
+
+    private static string CreateInput(ConnectorCall call, Become? become, OutputMarks marks)
+    {
+        var script = (become is { UsesSudoScript: true } ? SudoScript.CreatePrelude(become) : "") + RemoteScript.Of(
             call.Command,
             call.Step.WorkingDirectory,
             marks,
             hasFiles: !call.Step.Files.IsDefaultOrEmpty,
             become: become is { UsesShell: false } ? become : null);
-        var password = become is null ? null : host.BecomeCredential;
         var variables = call.Step.Credentials.Select(c => c.Env).OfType<string>();
-        return new ConnectorLaunch
-        {
-            Argv = way[^1].Argv,
-            Connection = new ConnectorConnection(host.Certificate ? "/bin/sh" : shell, way),
-            Input = host.Certificate ? ApprovedScript.Of(shell, script, password is not null, call.Step.Files, variables) : script,
-            SendsData = host.Certificate,
-            Password = password,
-            Network = [SshConfiguration.FirstStop(host)],
-            Files = way[^1].Files,
-            Marks = marks,
-        };
+        return HostOf(call).Certificate
+            ? ApprovedScript.Of(become?.Shell ?? "/bin/sh", script, become is { HasPassword: true }, call.Step.Files, variables)
+            : script;
     }
 
     /// <inheritdoc/>
@@ -127,8 +135,9 @@ public sealed class SshConnector : StepConnector
                 ? BecomeRefusal.Failure(become, call, end.Said, null)
                 : null;
         var isRefused = end.Note == BecomeScript.Refused
-            || (end.Ended == 1 && !become.UsesShell && BecomeRefusal.IsProven(become, call.Host!.User, end.Printed));
-        return isRefused ? BecomeRefusal.Failure(become, call, end.Printed, end.LastWords is ['/', ..] path ? path : null) : null;
+            || (end.Ended == 1 && !become.UsesShell && BecomeRefusal.IsProven(become, call.Host!.User, end));
+        var isSudoRs = end.Report.StartsWith(SudoScript.CheckedSudoRs, StringComparison.Ordinal);
+        return isRefused ? BecomeRefusal.Failure(become, call, end.Printed, end.LastWords is ['/', ..] path ? path : null, isSudoRs) : null;
     }
 
     private static PlannedHost HostOf(ConnectorCall call) =>
@@ -137,7 +146,9 @@ public sealed class SshConnector : StepConnector
     /// <summary>What a certificate for a login must force: at the host itself the launcher of this call, at a jump host nothing that runs.</summary>
     /// <param name="login">The host that is logged in to.</param>
     public static string ForcedCommand(ConnectorCall call, PlannedHost login) =>
-        login.Name == call.Host!.Name ? ApprovedScript.Launcher(new SshConnector().Launch(call).Input!) : "/bin/false";
+        login.Name == call.Host!.Name && new SshConnector().Launch(call) is var launch
+            ? ApprovedScript.Launcher(launch.Input!, launch.EarlierInput)
+            : "/bin/false";
 
     internal static ConnectorLogin Login(PlannedHost host) => new(host.Name, host.Address, host.Port, SshConfiguration.KeyOf(host))
     {

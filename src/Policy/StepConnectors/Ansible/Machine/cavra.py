@@ -143,7 +143,7 @@ class CallbackModule(CallbackBase):
             if count["unreachable"] or count["failures"]:
                 self._tell(host, end="unreachable" if count["unreachable"] else "failed", detail=self._problem.get(host, ""))
             elif not tasks:
-                self._tell(host, end="waiting", detail=self._last_failure)
+                self._tell(host, end="waiting", detail=self._last_failure and f",{self._last_failure}")
             elif host in aborted:
                 self._tell(host, end="failed", detail=f"Ansible aborted the playbook on this host{self._last_failure}")
             elif self._remaining_playbooks:

@@ -1,0 +1,137 @@
+# shellcheck shell=sh disable=SC2034,SC2154
+# Functions that start a command through sudo or sudo-rs on a host. They recognize a refusal without knowing the host's language, and they leave
+# the command's environment as it is. The caller sets cavra_account, cavra_keep (an option or empty) and, if there is one, cavra_password, and
+# defines cavra_enter, which changes to the command's folder.
+#
+# Login certificates contain a hash of this code without its comment lines. See ApprovedScript before you change it.
+
+# No process can change to this folder. With it, sudo-rs makes all its checks and then stops with a message that names the folder.
+cavra_nowhere=/dev/null/cavra-probe
+cavra_mode=plain cavra_report='' cavra_servers=''
+
+cavra_is_rs() {
+  case $(sudo -V 2>&1 </dev/null) in sudo-rs*) return 0 ;; esac
+  return 1
+}
+
+# Gives the password to the first reader of a named pipe. A second request means that the password was wrong. It is recorded and gets no answer,
+# so a wrong password counts as one failed login.
+cavra_serve() {
+  mkfifo "$1" || return
+  (
+    # shellcheck disable=SC2094
+    { rm -f "$1"; mkfifo "$1"; printf '%s\n' "$cavra_password"; } >"$1"
+    while { true >"$1.again"; } >"$1"; do :; done
+  ) </dev/null >/dev/null 2>&1 3<&- &
+  cavra_servers="$cavra_servers $!"
+}
+
+# sudo-rs reads the password from standard input, which the command inherits. This probe finds out whether sudo-rs asks for it and accepts it.
+cavra_probe_rs() {
+  mkfifo "$cavra_pipes/in" "$cavra_pipes/out" || return
+  (
+    cavra_enter
+    LC_ALL=C exec sudo -k -S -p 'cavra-prompt
+' -u "$cavra_account" ${cavra_keep:+"$cavra_keep"} -D "$cavra_nowhere" -- "$@"
+  ) <"$cavra_pipes/in" >"$cavra_pipes/out" 2>&1 3<&- &
+  cavra_prober=$! cavra_said='' cavra_accepted=''
+  while IFS= read -r cavra_line; do
+    case $cavra_line in
+      *cavra-prompt)
+        if [ "$cavra_mode" = stdin ]; then
+          kill -KILL "$cavra_prober" 2>/dev/null
+          cavra_said='sudo-rs: incorrect password'
+          break
+        fi
+        cavra_mode=stdin
+        (printf '%s\n' "$cavra_password" >&6)
+        ;;
+      *"$cavra_nowhere"*) cavra_accepted=yes ;;
+      *) cavra_said=${cavra_line#\] *: } ;;
+    esac
+  done 6>"$cavra_pipes/in" <"$cavra_pipes/out"
+  wait "$cavra_prober" 2>/dev/null
+  [ -n "$cavra_accepted" ] || { printf '%s\n' "$cavra_said" >&2; return 1; }
+}
+
+# Chooses how sudo gets the password. Fails if the command must not be started.
+cavra_prepare() {
+  [ -n "${cavra_password+set}" ] || return 0
+  cavra_pipes=$(mktemp -d) || return
+  trap 'kill $cavra_servers 2>/dev/null; rm -rf "$cavra_pipes"' EXIT
+  trap 'exit 143' TERM HUP PIPE
+  if cavra_is_rs; then
+    cavra_report='checked sudo-rs'
+    cavra_probe_rs "$@"
+  else
+    cavra_mode=askpass
+    cavra_serve "$cavra_pipes/run"
+  fi
+}
+
+# Replaces the current subshell. In the mode askpass, sudo passes its prompt to the helper cat, and the prompt is the path of the pipe.
+cavra_sudo() {
+  cavra_enter
+  set -- -u "$cavra_account" ${cavra_keep:+"$cavra_keep"} -- "$@"
+  case $cavra_mode in
+    askpass) SUDO_ASKPASS=$(command -v cat); export SUDO_ASKPASS; exec sudo -A -p "$cavra_pipes/run" "$@" ;;
+    stdin) exec sudo -k -S -p '' "$@" ;;
+    *) exec sudo -n "$@" ;;
+  esac
+}
+
+# Starts an argument list in the background, without input.
+cavra_start() {
+  if [ "$cavra_mode" = stdin ]; then
+    printf '%s\n' "$cavra_password" | cavra_sudo "$@" 3<&- &
+  else
+    cavra_sudo "$@" </dev/null 3<&- &
+  fi
+  cavra_command=$!
+}
+
+# Runs a shell that reads the rest of standard input. Old versions of sudo-rs read up to 8 KiB past the password, so a blank line follows it.
+cavra_run_shell() {
+  if [ "$cavra_mode" = stdin ]; then
+    exec 3<&0
+    { { printf '%s\n%9000s\n' "$cavra_password" ''; exec cat; } <&3 3<&- 2>/dev/null & } | cavra_sudo /bin/sh 3<&-
+  else
+    (cavra_sudo /bin/sh)
+  fi
+}
+
+# Checks whether a NOPASSWD rule might cover the program. If so, a request for a password may come from a sudo call within the command.
+cavra_may_need_no_password() {
+  LC_ALL=C sudo -n -l | grep NOPASSWD | grep -E "\\([^)]*(ALL|%|#|$cavra_account)" | grep -qF -e "${1##*/}" -e ': ALL' -e ', ALL' -e '*'
+}
+
+# After exit code 1: succeeds if sudo refused the command. Otherwise cavra_report may get a second line, the text with which this sudo asks for
+# a password in the host's language. The worker compares it with the error output.
+cavra_is_refused() {
+  if cavra_is_rs; then
+    cavra_report='checked sudo-rs'
+    [ -z "${cavra_password+set}" ] || return 1
+    case $(cavra_enter; LC_ALL=C sudo -n -u "$cavra_account" ${cavra_keep:+"$cavra_keep"} -D "$cavra_nowhere" -- "$@" 2>&1) in
+      *"$cavra_nowhere"*) return 1 ;;
+    esac
+    return 0
+  fi
+  cavra_report=checked
+  if [ "$cavra_mode" = askpass ]; then
+    [ ! -e "$cavra_pipes/run.again" ] || return 0
+    cavra_serve "$cavra_pipes/list" || return 1
+    ! (cavra_enter; SUDO_ASKPASS=$(command -v cat) sudo -A -p "$cavra_pipes/list" -l -u "$cavra_account" -- "$@")
+    return
+  fi
+  if ! cavra_said=$(cavra_enter; LC_ALL=C sudo -n -l -u "$cavra_account" -- "$@" 2>&1); then
+    case $cavra_said in *'password is required'*) ;; *) return 0 ;; esac
+    cavra_report="checked
+$(cavra_enter; sudo -n -l -u "$cavra_account" -- "$@" 2>&1)"
+    return 1
+  fi
+  if [ "$cavra_account" = root ] || ! cavra_may_need_no_password "$1"; then
+    cavra_said=$(sudo -n -v 2>&1) || cavra_report="checked
+$cavra_said"
+  fi
+  return 1
+}
