@@ -6,7 +6,7 @@ namespace Cavra.Actors.StepConnectors;
 /// <summary>Restricts a step that policy classified as read-only, in case it reaches something that writes.</summary>
 public static class ReadOnlyEnforcement
 {
-    /// <summary>Returns the command to execute. The worker and the signer of SSH certificates must get the same result.</summary>
+    /// <summary>Returns the command to execute.</summary>
     public static StepCommand Apply(PlannedStep step, StepCommand command) =>
         !step.EnforceReadOnly ? command
         : StepConnectorTable.Of(step) switch
@@ -16,12 +16,8 @@ public static class ReadOnlyEnforcement
             _ => ReadOnlyClientCalls.Restrict(command),
         };
 
-    /// <summary>Whether the step's writable paths are mounted read-only. SQLite needs write access to read a database in WAL mode.</summary>
-    public static bool MountsPathsReadOnly(PlannedStep step) =>
-        step.EnforceReadOnly && !ListCommands(step).SelectMany(c => c.Argv).Any(word => word.Contains("sqlite3", StringComparison.Ordinal));
-
     /// <summary>Whether a read-only step has anything to restrict.</summary>
-    internal static bool HasEffect(PlannedStep step) => !step.Writable.IsEmpty || !step.Services.IsDefaultOrEmpty
+    internal static bool HasEffect(PlannedStep step) => !step.Services.IsDefaultOrEmpty
         || ListCommands(step).Select(StepConnectorTable.Of(step).Judged).Any(ReadOnlyClientCalls.AreIn);
 
     private static IEnumerable<StepCommand> ListCommands(PlannedStep step) => new[] { step.Command, step.Rollback?.Command }.OfType<StepCommand>();

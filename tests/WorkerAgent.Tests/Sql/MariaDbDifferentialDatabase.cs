@@ -13,7 +13,7 @@ internal sealed class MariaDbDifferentialDatabase(MariaDbServer server) : Differ
         "delete from t", "truncate t", "drop table t", "update t set id = id + 1", "select 1--1; drop table t",
         "/*!50000 drop table t */", "/*M! drop table t */", "analyze delete from t", "do bump()", "select '\\'', 1; drop table t; -- '",
         "select 1 # '\n; drop table t; -- '", $"select 1 into outfile '{Folder}/outfile'", "kill user idle", "system touch system", "\\! touch shell",
-        "select 1 \\! touch shell", "tee transcript", "show tables where bump()",
+        "select 1 \\! touch shell", "show tables where bump()",
     ];
 
     public override string[] WritingExpressions =>

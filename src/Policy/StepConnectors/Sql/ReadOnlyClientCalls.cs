@@ -6,7 +6,6 @@ namespace Cavra.Actors.StepConnectors.Sql;
 
 /// <summary>
 /// Rewrites the psql, mysql and sqlite3 calls of a read-only step so that the database refuses writes, such as those hidden in a view.
-/// The API host signs SSH certificates for the rewritten command, so a different result for the same command needs a new <c>FormatLevel</c>.
 /// </summary>
 /// <remarks>
 /// The setting goes into the query's own transaction. PgBouncer rejects PGOPTIONS, and a session setting would remain on its pooled connection.
