@@ -17,7 +17,7 @@ public sealed class SudoVariantTests(SandboxFixture sandbox, SudoVariantTests.Ma
     : IClassFixture<SandboxFixture>, IClassFixture<SudoVariantTests.Machines>
 {
     private const string Password = "it's \"geheim\" $HOME";
-    private const string Mixed = "Defaults timestamp_timeout=0\ndeploy ALL=(ALL) PASSWD: /usr/bin/id, /bin/sh \"\", /usr/bin/false, /usr/bin/cat -\n"
+    private const string Mixed = "deploy ALL=(ALL) PASSWD: /usr/bin/id, /bin/sh \"\", /usr/bin/false, /usr/bin/cat -\n"
         + "deploy ALL=(ALL) NOPASSWD: /usr/bin/cat /dev/stdin, /usr/bin/printenv, /usr/bin/env sudo -n true";
 
     public static TheoryData<string> Variants => ["german", "rs"];
@@ -34,8 +34,12 @@ public sealed class SudoVariantTests(SandboxFixture sandbox, SudoVariantTests.Ma
             (await RunAsync(host, ["cat", input], Password)).Output.ShouldBeEmpty();
         const string Script = "id -un; cat; cat /proc/[0-9]*/cmdline /proc/[0-9]*/environ | grep -ac gehei[m]; grep -rs gehei[m] /tmp";
         (await RunAsync(host, [Script], Password, isScript: true)).Output.ShouldBe("root\n0\n");
-        await AllowAsync(host, "deploy ALL=(ALL) NOPASSWD: ALL");
-        (await RunAsync(host, [Script], Password, isScript: true)).Output.ShouldBe("root\n0\n");
+        foreach (var rules in new[] { "deploy ALL=(ALL) NOPASSWD: ALL", "Defaults timestamp_timeout=0\ndeploy ALL=(ALL) ALL" })
+        {
+            await AllowAsync(host, rules);
+            (await RunAsync(host, [Script], Password, isScript: true)).Output.ShouldBe("root\n0\n", rules);
+            (await RunAsync(host, ["cat", "-", "/etc/hostname"], Password)).Output.ShouldBe(host + "\n", rules);
+        }
     }
 
     [SshHostsTheory]

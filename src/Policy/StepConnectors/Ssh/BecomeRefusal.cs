@@ -31,7 +31,7 @@ internal static class BecomeRefusal
 
     /// <summary>In every language, sudo ends this refusal with the names of the variables. Nothing else may have been printed.</summary>
     private static bool RejectsVariables(Become become, string printed) =>
-        printed.Trim().Split('\n').All(line => line.StartsWith("sudo:", StringComparison.Ordinal))
+        printed.Trim().Split('\n').All(line => line.StartsWith("sudo", StringComparison.Ordinal))
         && become.Variables.Contains(printed.Trim().Split(' ', ':', '：')[^1], StringComparer.Ordinal);
 
     /// <summary>Whether a host's words before anything ran are about the change of account, and not about the login.</summary>

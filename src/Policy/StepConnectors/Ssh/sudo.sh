@@ -14,6 +14,12 @@ cavra_is_rs() {
   return 1
 }
 
+# Up to 0.2.12, sudo-rs may stop at the impossible folder before it asks for the password.
+cavra_is_old_rs() {
+  case $(sudo -V 2>&1 </dev/null) in 'sudo-rs 0.2.'[0-9] | 'sudo-rs 0.2.1'[0-2]) return 0 ;; esac
+  return 1
+}
+
 # Gives the password to the first reader of a named pipe. A second request means that the password was wrong. It is recorded and gets no answer,
 # so a wrong password counts as one failed login.
 cavra_serve() {
@@ -26,13 +32,13 @@ cavra_serve() {
   cavra_servers="$cavra_servers $!"
 }
 
-# sudo-rs reads the password from standard input, which the command inherits. This probe finds out whether sudo-rs asks for it and accepts it.
-cavra_probe_rs() {
-  mkfifo "$cavra_pipes/in" "$cavra_pipes/out" || return
+# Calls sudo-rs with options that start no command, and answers one prompt. Sets the mode stdin if there was a prompt.
+cavra_ask_rs() {
+  [ -p "$cavra_pipes/in" ] || mkfifo "$cavra_pipes/in" "$cavra_pipes/out" || return
   (
     cavra_enter
-    LC_ALL=C exec sudo -k -S -p 'cavra-prompt
-' -u "$cavra_account" ${cavra_keep:+"$cavra_keep"} -D "$cavra_nowhere" -- "$@"
+    LC_ALL=C exec sudo -S -p 'cavra-prompt
+' "$@"
   ) <"$cavra_pipes/in" >"$cavra_pipes/out" 2>&1 3<&- &
   cavra_prober=$! cavra_said='' cavra_accepted=''
   while IFS= read -r cavra_line; do
@@ -51,7 +57,18 @@ cavra_probe_rs() {
     esac
   done 6>"$cavra_pipes/in" <"$cavra_pipes/out"
   wait "$cavra_prober" 2>/dev/null
-  [ -n "$cavra_accepted" ] || { printf '%s\n' "$cavra_said" >&2; return 1; }
+}
+
+# sudo-rs reads the password from standard input, which the command inherits. So it may only get the password if it is certain to ask for it.
+cavra_probe_rs() {
+  cavra_ask_rs -k -u "$cavra_account" ${cavra_keep:+"$cavra_keep"} -D "$cavra_nowhere" -- "$@"
+  [ -n "$cavra_accepted" ] || return 1
+  if [ "$cavra_mode" = stdin ] || ! cavra_is_old_rs; then return 0; fi
+  # Listing asks for a password only if every rule does. With mixed rules, the command relies on the cached authentication instead.
+  cavra_ask_rs -k -l || return
+  [ "$cavra_mode" = plain ] || return 0
+  cavra_ask_rs -v || return
+  cavra_mode=plain
 }
 
 # Chooses how sudo gets the password. Fails if the command must not be started.
@@ -62,7 +79,7 @@ cavra_prepare() {
   trap 'exit 143' TERM HUP PIPE
   if cavra_is_rs; then
     cavra_report='checked sudo-rs'
-    cavra_probe_rs "$@"
+    cavra_probe_rs "$@" || { printf '%s\n' "$cavra_said" >&2; return 1; }
   else
     cavra_mode=askpass
     cavra_serve "$cavra_pipes/run"
@@ -105,16 +122,25 @@ cavra_may_need_no_password() {
   LC_ALL=C sudo -n -l | grep NOPASSWD | grep -E "\\([^)]*(ALL|%|#|$cavra_account)" | grep -qF -e "${1##*/}" -e ': ALL' -e ', ALL' -e '*'
 }
 
+cavra_report_prompt() {
+  if [ "$cavra_account" = root ] || ! cavra_may_need_no_password "$1"; then
+    cavra_said=$(sudo -n -v 2>&1) || cavra_report="$cavra_report
+$cavra_said"
+  fi
+}
+
 # After exit code 1: succeeds if sudo refused the command. Otherwise cavra_report may get a second line, the text with which this sudo asks for
 # a password in the host's language. The worker compares it with the error output.
 cavra_is_refused() {
   if cavra_is_rs; then
     cavra_report='checked sudo-rs'
-    [ -z "${cavra_password+set}" ] || return 1
+    [ "$cavra_mode" = plain ] || return 1
     case $(cavra_enter; LC_ALL=C sudo -n -u "$cavra_account" ${cavra_keep:+"$cavra_keep"} -D "$cavra_nowhere" -- "$@" 2>&1) in
-      *"$cavra_nowhere"*) return 1 ;;
+      *"$cavra_nowhere"*) ;;
+      *) return 0 ;;
     esac
-    return 0
+    if cavra_is_old_rs; then cavra_report_prompt "$1"; fi
+    return 1
   fi
   cavra_report=checked
   if [ "$cavra_mode" = askpass ]; then
@@ -129,9 +155,6 @@ cavra_is_refused() {
 $(cavra_enter; sudo -n -l -u "$cavra_account" -- "$@" 2>&1)"
     return 1
   fi
-  if [ "$cavra_account" = root ] || ! cavra_may_need_no_password "$1"; then
-    cavra_said=$(sudo -n -v 2>&1) || cavra_report="checked
-$cavra_said"
-  fi
+  cavra_report_prompt "$1"
   return 1
 }
