@@ -134,7 +134,7 @@ public sealed class ConnectorClient : IDisposable
             if (answer.StatusCode == HttpStatusCode.NotFound) return new(ChangeRecord.None, null);
             if (!answer.IsSuccessStatusCode) return new(null, $"{connector.Name} answered {(int)answer.StatusCode}");
             using var document = JsonDocument.Parse(await RecordReader.Read(answer, bound.Token));
-            return new(ChangeQuery.Read(connector, document.RootElement), null);
+            return ChangeQuery.Read(connector, ticket, document.RootElement);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

@@ -5,6 +5,9 @@ public interface IChangeRecords
 {
     /// <summary>The record as it is now, or why it cannot be known. Takes some seconds at most.</summary>
     Task<ChangeAnswer> Find(string ticket);
+
+    /// <summary>The same as <see cref="Find"/>, but never from a cache.</summary>
+    Task<ChangeAnswer> FindFreshAsync(string ticket);
 }
 
 /// <summary>What is known of a ticket's change record.</summary>
@@ -21,6 +24,9 @@ public sealed record ChangeRecord(bool Found, bool Approved, DateTimeOffset? Beg
 {
     /// <summary>There is none.</summary>
     public static ChangeRecord None { get; } = new(false, false, null, null);
+
+    /// <summary>Why it allows no change whatever its approval and window say, such as "is cancelled"; null when nothing stands in the way.</summary>
+    public string? Obstacle { get; init; }
 
     /// <summary>Whether an instant lies in its window.</summary>
     public bool Holds(DateTimeOffset at) => Begins <= at && at < Ends;

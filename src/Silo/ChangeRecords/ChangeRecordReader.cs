@@ -20,14 +20,20 @@ internal sealed class ChangeRecordReader(SiloSettings settings, WallClock clock)
         [.. settings.Notifications.Connectors.Where(c => c is { Enabled: true, Changes: true })];
 
     /// <inheritdoc/>
-    public async Task<ChangeAnswer> Find(string ticket)
+    public Task<ChangeAnswer> Find(string ticket) =>
+        _known.TryGetValue(ticket, out var known) && clock.Time.GetUtcNow() - known.At < Fresh
+            ? Task.FromResult(known.Answer)
+            : FindFreshAsync(ticket);
+
+    /// <inheritdoc/>
+    public async Task<ChangeAnswer> FindFreshAsync(string ticket)
     {
         if (_systems.IsEmpty) return new(null, "no connector has `changes`");
         var now = clock.Time.GetUtcNow();
-        if (_known.TryGetValue(ticket, out var known) && now - known.At < Fresh) return known.Answer;
         var answers = await Task.WhenAll(_systems.Select(s => _client.Change(s, ticket, CancellationToken.None)));
         // A record that is there counts, also while another system is silent.
-        var answer = answers.FirstOrDefault(a => a.Record is { Found: true }) ?? answers.FirstOrDefault(a => a.Record is null) ?? answers[0];
+        var answer = answers.FirstOrDefault(a => a.Record is { Found: true }) ?? answers.FirstOrDefault(a => a.Record is null)
+            ?? answers.FirstOrDefault(a => a.Record!.Obstacle is not null) ?? answers[0];
         if (_known.Count >= MostKept) _known.Clear();
         if (answer.Record is not null) _known[ticket] = (now, answer);
         return answer;

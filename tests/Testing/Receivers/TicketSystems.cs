@@ -40,6 +40,9 @@ public sealed class TicketSystems : IAsyncDisposable
     /// <summary>Changes by number or key: their state, and their window.</summary>
     public ConcurrentDictionary<string, (string State, DateTimeOffset Begins, DateTimeOffset Ends)> Windows { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>ServiceNow's <c>state</c> by change number; -1 (Implement) when absent.</summary>
+    public ConcurrentDictionary<string, string> ChangeStates { get; } = new(StringComparer.Ordinal);
+
     /// <summary>Starts it with some records.</summary>
     public static async Task<TicketSystems> Start(params IEnumerable<string> records)
     {
@@ -102,12 +105,22 @@ public sealed class TicketSystems : IAsyncDisposable
         if (!context.Request.Query["sysparm_fields"].ToString().Contains("approval", StringComparison.Ordinal)) return Search(context);
         if (!IsSignedIn(context, "Bearer ")) return Results.Unauthorized();
         var number = context.Request.Query["sysparm_query"].ToString()["number=".Length..];
+        var asked = context.Request.Query["sysparm_fields"].ToString().Split(',');
         return Results.Json(new
         {
             result = Windows.TryGetValue(number, out var change)
-                ? new[] { new { approval = change.State, start_date = Utc(change.Begins), end_date = Utc(change.Ends) } }
+                ? new[] { ShowChange(change).Where(field => asked.Contains(field.Key)).ToDictionary() }
                 : [],
         });
+
+        Dictionary<string, string> ShowChange((string State, DateTimeOffset Begins, DateTimeOffset Ends) change) => new(StringComparer.Ordinal)
+        {
+            ["number"] = number,
+            ["approval"] = change.State,
+            ["state"] = ChangeStates.GetValueOrDefault(number, "-1"),
+            ["start_date"] = Utc(change.Begins),
+            ["end_date"] = Utc(change.Ends),
+        };
 
         static string Utc(DateTimeOffset at) => at.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", System.Globalization.CultureInfo.InvariantCulture);
     }

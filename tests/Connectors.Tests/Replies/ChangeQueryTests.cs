@@ -1,0 +1,70 @@
+using Cavra.Actors.ChangeRecords;
+
+namespace Cavra.Actors.Connectors.Tests.Replies;
+
+/// <summary>Which change records of ServiceNow and Jira allow a change.</summary>
+public sealed class ChangeQueryTests
+{
+    private static readonly DateTimeOffset Noon = new(2026, 12, 18, 12, 0, 0, TimeSpan.Zero);
+
+    [Theory]
+    [InlineData("""  "state": "-1", "active": "true", "on_hold": "false" """, null)]
+    [InlineData("""  "state": "4", "active": "false" """, "is cancelled")]
+    [InlineData("""  "state": "3", "active": "true" """, "is closed")]
+    [InlineData("""  "state": "-1", "active": "false" """, "is not active")]
+    [InlineData("""  "state": "-2", "active": "true", "on_hold": "true" """, "is on hold")]
+    [InlineData("""  "state": -2, "active": true, "on_hold": true """, "is on hold")]
+    public void ApprovedChangeRequest_CountsOnlyWhileItIsOpen(string fields, string? obstacle)
+    {
+        var record = ReadChangeRequest($"\"number\": \"chg1\", {fields}").Record!;
+
+        (record.Found, record.Approved, record.Holds(Noon), record.Obstacle).ShouldBe((true, obstacle is null, obstacle is null, obstacle));
+    }
+
+    [Fact]
+    public void ChangeRequestWithAnotherNumber_IsNotFound()
+    {
+        var record = ReadChangeRequest("\"number\": \"CHG2\"").Record!;
+
+        (record.Found, record.Approved).ShouldBe((false, false));
+        record.Obstacle!.ShouldContain("another number");
+    }
+
+    [Fact]
+    public void ChangeRequestWithoutANumber_CannotBeKnown() => ReadChangeRequest("\"state\": \"-1\"").Problem!.ShouldContain("no field `number`");
+
+    [Theory]
+    [InlineData("OPS-7", "null", true)]
+    [InlineData("OPS-8", "null", false)]
+    [InlineData("OPS-7", """{"name": "Won't Do"}""", false)]
+    [InlineData("OPS-7", """{"name": "Approved"}""", true)]
+    public void ApprovedIssue_CountsOnlyWithItsKeyAndUnresolved(string key, string resolution, bool isApproved) =>
+        ReadIssue(key, resolution, "2026-12-19").Approved.ShouldBe(isApproved);
+
+    [Theory]
+    [InlineData("2026-12-18", "2026-12-18T23:59:59Z", true)]
+    [InlineData("2026-12-18", "2026-12-19T00:00:00Z", false)]
+    [InlineData("9999-12-31", "2026-12-19T00:00:00Z", true)]
+    [InlineData("2026-12-18T13:00:00.000+0100", "2026-12-18T11:59:59Z", true)]
+    [InlineData("2026-12-18T13:00:00.000+0100", "2026-12-18T12:00:00Z", false)]
+    public void WindowOfAnIssue_IncludesTheWholeDayOfADate(string end, string at, bool isInWindow) =>
+        ReadIssue("OPS-7", "null", end).Holds(DateTimeOffset.Parse(at, System.Globalization.CultureInfo.InvariantCulture)).ShouldBe(isInWindow);
+
+    private static ChangeAnswer ReadChangeRequest(string fields) => ReadAnswer(
+        "servicenow",
+        "CHG1",
+        $$"""{"result": [{"approval": "approved", "from": "2026-12-18 11:00:00", "to": "2026-12-18 13:00:00", {{fields}} }]}""");
+
+    private static ChangeRecord ReadIssue(string key, string resolution, string end) => ReadAnswer(
+        "jira",
+        "OPS-7",
+        $$"""{"key": "{{key}}", "fields": {"status": {"name": "Approved"}, "resolution": {{resolution}}, "from": "2026-12-18", "to": "{{end}}"} }""")
+        .Record!;
+
+    private static ChangeAnswer ReadAnswer(string type, string ticket, string json)
+    {
+        var connector = new ConnectorSettings { Name = "c", Type = type, Url = new("https://x"), Window = ["from", "to"], Approved = ["approved"] };
+        using var document = JsonDocument.Parse(json);
+        return ChangeQuery.Read(connector, ticket, document.RootElement);
+    }
+}
