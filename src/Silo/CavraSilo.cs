@@ -7,6 +7,7 @@ using Cavra.Actors.Policy;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Registries;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Silo.Accounts;
 using Cavra.Actors.Silo.Assurance;
 using Cavra.Actors.Silo.ChangeRecords;
@@ -26,6 +27,7 @@ using Cavra.Actors.Silo.OnCall;
 using Cavra.Actors.Silo.Policies;
 using Cavra.Actors.Silo.Registries;
 using Cavra.Actors.Silo.Retention;
+using Cavra.Actors.Silo.Runbooks;
 using Cavra.Actors.Silo.Schedules;
 using Cavra.Actors.Silo.Settings;
 using Cavra.Actors.Silo.Sources;
@@ -72,7 +74,8 @@ public static class CavraSilo
             PolicyDataSource.Open(
                 settings.PolicyData,
                 s.GetRequiredService<TimeProvider>(),
-                PolicyChangeLog.To(s.GetRequiredService<ILoggerFactory>())
+                PolicyChangeLog.To(s.GetRequiredService<ILoggerFactory>()),
+                data => PolicyChangeLog.LogWarnings(s.GetRequiredService<ILoggerFactory>().CreateLogger("Policy"), data, data.Source)
             )
         );
         if (settings.Opa is { } opa)
@@ -93,6 +96,7 @@ public static class CavraSilo
         if (settings.Cluster.Role == ClusterRole.Worker) return services.AddGrains(settings);
         services.AddHosted<IOnCallSchedules, OnCallSchedules>();
         services.AddSingleton<IChangeRecords, ChangeRecordReader>();
+        services.AddSingleton<IPlanThreads, PlanThreads>();
         services.AddHosted<ISubjectDirectory, SubjectDirectory>();
         services.AddHosted<IClusterFormat, ClusterFormat>();
         services.AddDirectory(s => s.Credentials);

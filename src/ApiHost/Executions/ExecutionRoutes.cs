@@ -40,7 +40,7 @@ internal sealed class ExecutionRoutes(
     private static readonly string[] CreateCodes =
     [
         "runbook_not_found", "ticket_busy", "validation_mode_not_allowed", "inputs_invalid", "quorum_unsatisfiable", "runbook_not_derivable",
-        "emergency_refused", "environment_profile_not_derivable", "policy_denied", "rollback_required",
+        "condition_too_costly", "emergency_refused", "environment_profile_not_derivable", "policy_denied", "rollback_required",
         "environment_not_allowed", "unknown_credential", "credential_scope", "hosts_invalid", "idempotency_key_reused", "idempotency_in_progress",
     ];
 

@@ -20,9 +20,10 @@ internal sealed class PolicyReview(ISubjectDirectory subjects, IOnCallSchedules 
     }
 
     /// <summary>The data of a body's field; its problems stand against the field.</summary>
-    public static PolicyData? Load(string text, JsonBody body)
+    /// <param name="isTrial">A trial stores nothing, so it also accepts conditions that can never be true and reports them as doubtful.</param>
+    public static PolicyData? Load(string text, JsonBody body, bool isTrial = false)
     {
-        var data = PolicyData.Load(text, out var problems, Source);
+        var data = isTrial ? PolicyData.LoadInForce(text, out var problems, Source) : PolicyData.Load(text, out problems, Source);
         foreach (var problem in problems)
         {
             var path = problem.Path.Length > 0 ? problem.Path + ": " : "";

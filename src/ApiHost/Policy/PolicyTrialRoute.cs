@@ -45,7 +45,7 @@ internal sealed class PolicyTrialRoute(IPastRuns runs, PolicyDataSource policy, 
         using var body = await RequestBody.Object(context);
         if (body is null) return;
         var (text, given) = Asked(body);
-        var tried = body.HasErrors ? null : PolicyReview.Load(text, body);
+        var tried = body.HasErrors ? null : PolicyReview.Load(text, body, isTrial: true);
         if (!await body.IsGood(context)) return;
         var since = given ?? time.GetUtcNow() - Usual;
         await _one.WaitAsync(context.RequestAborted);
@@ -63,7 +63,7 @@ internal sealed class PolicyTrialRoute(IPastRuns runs, PolicyDataSource policy, 
     {
         var trial = new PolicyTrial(policy.Of(tenant), tried);
         var (last, judged) = (new SessionId(0), 0);
-        while (judged < MostRuns)
+        while (judged < MostRuns && !trial.IsTruncated)
         {
             var began = time.GetTimestamp();
             var page = await runs.Page(tenant, since, last, PageSize, cancellationToken);

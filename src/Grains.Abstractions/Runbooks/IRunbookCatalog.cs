@@ -43,6 +43,7 @@ public interface IRunbookCatalog : IGrainWithStringKey
     Task<RunbookCheck> Check(string text, string contentType);
 
     /// <summary>What would run, or why it cannot start. Pure but for the reading; the answer may be shared between sessions.</summary>
-    [Alias("Plan")]
+    /// <remarks>Interleaves, because a large plan can take seconds and must not delay the tenant's other requests.</remarks>
+    [Alias("Plan"), AlwaysInterleave]
     Task<PlanReply> Plan(PlanRequest request);
 }

@@ -1,6 +1,5 @@
 using Cavra.Actors.Plans;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Subjects;
 
 namespace Cavra.Actors.Runbooks;
 
@@ -11,39 +10,26 @@ namespace Cavra.Actors.Runbooks;
 internal sealed class PlanCache
 {
     private const int Limit = 1024;
-    private readonly Dictionary<string, CompiledPlan> _plans = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Task<CompiledPlan>> _plans = new(StringComparer.Ordinal);
     private readonly Dictionary<QuickKey, PlanReply> _quick = [];
 
     /// <summary>The answer to a request that was judged before, under the same policy and directory; null when it was not.</summary>
     internal PlanReply? Find(in QuickKey key) => _quick.TryGetValue(key, out var reply) ? reply : null;
 
-    /// <summary>Forgets all: what every plan depends on has changed.</summary>
-    internal void Clear()
+    /// <summary>Keeps the answer to a request without inputs.</summary>
+    internal void Add(in QuickKey key, PlanReply reply)
     {
-        _plans.Clear();
-        _quick.Clear();
+        if (_quick.Count >= Limit) _quick.Clear();
+        _quick[key] = reply;
     }
 
-    /// <summary>Compiles unless it was.</summary>
-    internal CompiledPlan Compile(CompileRequest request)
+    /// <summary>Returns the cached plan, or compiles it. Equal requests that arrive meanwhile wait for the same compilation.</summary>
+    internal Task<CompiledPlan> GetOrCompileAsync(CompileRequest request, Func<CompileRequest, Task<CompiledPlan>> compile)
     {
         var cacheKey = request.CacheKey();
-        if (_plans.TryGetValue(cacheKey, out var known)) return known;
+        if (_plans.TryGetValue(cacheKey, out var known) && known is { IsFaulted: false, IsCanceled: false }) return known;
         if (_plans.Count >= Limit) _plans.Clear();
-        return _plans[cacheKey] = PlanCompiler.Compile(request);
-    }
-
-    /// <summary>Compiles unless it was, and judges for this requester.</summary>
-    internal PlanReply Judge(in QuickKey key, CompileRequest request, ImmutableArray<Subject> directory)
-    {
-        var reply = PlanAudience.Judge(Compile(request), key.Requester, directory);
-        if (request.InputsJson.IsEmpty)
-        {
-            if (_quick.Count >= Limit) _quick.Clear();
-            _quick[key] = reply;
-        }
-
-        return reply;
+        return _plans[cacheKey] = compile(request);
     }
 }
 

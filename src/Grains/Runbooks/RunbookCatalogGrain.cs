@@ -1,5 +1,4 @@
 using Cavra.Actors.Registries;
-using Cavra.Actors.BreakGlass;
 using Cavra.Actors.ChangeRecords;
 using Cavra.Actors.Clock;
 using Cavra.Actors.Credentials;
@@ -11,11 +10,10 @@ using Cavra.Actors.OnCall;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Plans;
 using Cavra.Actors.Policy;
-using Cavra.Actors.Policy.Emergencies;
-using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Sources;
+using Cavra.Actors.StepData;
 using Cavra.Actors.Subjects;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
@@ -29,6 +27,7 @@ internal sealed partial class RunbookCatalogGrain(
     PolicyDataSource policy,
     ISubjectDirectory subjects,
     IRegistryDirectory<ImmutableArray<Credential>> credentials,
+    IPlanThreads threads,
     TimeProvider time,
     ILogger<RunbookCatalogGrain> log,
     IPolicyJudge? judge = null,
@@ -42,7 +41,9 @@ internal sealed partial class RunbookCatalogGrain(
 ) : Grain, IRunbookCatalog
 {
     private static readonly ImmutableArray<string> Named = ["unknown_credential", "credential_scope", "hosts_invalid"];
-    private readonly PlanCache _plans = new();
+
+    // Replaced, never cleared: a request that is still running must not add a plan of the old hosts or credentials.
+    private PlanCache _plans = new();
     private ImmutableDictionary<string, KnownCredential> _credentials = ImmutableDictionary<string, KnownCredential>.Empty;
     private long _credentialsVersion = -1;
     private IReadOnlyDictionary<string, InventoryHost> _hosts = ImmutableDictionary<string, InventoryHost>.Empty;
@@ -65,6 +66,8 @@ internal sealed partial class RunbookCatalogGrain(
             if (CatalogEntry.Read(document, out var problems) is { } entry)
             {
                 _newest = _newest.SetItem(document.RunbookId, entry);
+                foreach (var (path, problem) in StepValueDomains.ListImpossibleConditions(entry.Runbook))
+                    LogImpossibleCondition(Tenant.Value, document.RunbookId, path, problem);
                 continue;
             }
 
@@ -180,7 +183,7 @@ internal sealed partial class RunbookCatalogGrain(
 
     private async Task<PlanReply> Judge(PlanRequest request)
     {
-        var found = Wanted(request, out var refusal);
+        var (found, refusal) = await FindEntryAsync(request);
         if (found is not { } entry) return new PlanReply { Problems = [refusal!] };
         if (request.Draft is not null)
         {
@@ -197,7 +200,7 @@ internal sealed partial class RunbookCatalogGrain(
 
         LookAtCredentials();
         LookAtHosts();
-        var data = policy.Of(Tenant);
+        var (data, plans) = (policy.Of(Tenant), _plans);
         var key = new QuickKey(
             entry.Document.Digest,
             entry.Document.Version,
@@ -212,8 +215,8 @@ internal sealed partial class RunbookCatalogGrain(
         // A draft or a command is another one with every key that is pressed: its plans are not worth keeping.
         var isKept = judge is null && request is { Shadow: false, Draft: null, Command: null, Emergency: null, OnlyReads: false };
         // Requirements look at the clock and at who asks.
-        if (isKept && request.InputsJson.IsEmpty && !data.HasRequirements && _plans.Find(key) is { } known)
-            return known;
+        var isReplyKept = isKept && request.InputsJson.IsEmpty && !data.HasRequirements;
+        if (isReplyKept && plans.Find(key) is { } known) return known;
         var wanted = new CompileRequest
         {
             Runbook = request.Shadow ? ShadowRunbook.Of(entry.Runbook) : entry.Runbook,
@@ -230,55 +233,11 @@ internal sealed partial class RunbookCatalogGrain(
             Hosts = _hosts,
             Files = await StoredFiles(entry.Runbook, request),
         };
-        if (request.Shadow)
-            return PlanAudience.Judge(PlanCompiler.Compile(wanted), request.Actor.Person, subjects.Subjects(Tenant));
-        if (isKept && !data.HasRequirements) return _plans.Judge(key, wanted, subjects.Subjects(Tenant));
-        if (judge is not null) wanted = await WithOpinions(judge, wanted);
-        var compiled = isKept ? _plans.Compile(wanted) : PlanCompiler.Compile(wanted);
-        if (compiled.Plan is { } plan && await Demanded(wanted, plan, request) is { } demanded)
-            compiled = PlanCompiler.Compile(wanted = wanted with { Requirements = demanded });
-        if (compiled.Plan is { } asking && request.Emergency is { } reason)
-            compiled = await Alone(wanted, compiled, asking, request, reason);
-        return PlanAudience.Judge(compiled, request.Actor.Person, subjects.Subjects(Tenant));
+        var compiled = await CompileAsync(wanted, request, isKept ? plans : null);
+        var reply = PlanAudience.Judge(compiled, request.Actor.Person, subjects.Subjects(Tenant));
+        if (isReplyKept) plans.Add(key, reply);
+        return reply;
     }
-
-    private CatalogEntry? Wanted(PlanRequest request, out Refusal? refusal) =>
-        request.Command is { } command ? CatalogEntry.Of(AdHocRunbook.Read(command, out refusal), command.Text, time.GetUtcNow())
-        : request.Draft is { } draft ? DraftRunbook.Read(draft, Usable, time.GetUtcNow(), out refusal)
-        : Find(request, out refusal);
-
-    /// <summary>What the organisation's requirements demand now; a break-glass is looked for only where it would lift a denial.</summary>
-    private async Task<RequirementFindings?> Demanded(CompileRequest wanted, SessionPlan plan, PlanRequest request)
-    {
-        if (!wanted.Policy.HasRequirements) return null;
-        var change = await Change(wanted, plan, request);
-        var found = RequirementJudge.Judge(wanted.Policy, plan, change);
-        return found is { IsLiftedByBreakGlass: true }
-            && await GrainFactory.GetGrain<IBreakGlass>(Tenant.Value).ActiveFor(request.TicketId) is { } glass
-            ? RequirementJudge.Judge(wanted.Policy, plan, change with { BreakGlass = glass })
-            : found;
-    }
-
-    private async Task<ChangeRequest> Change(CompileRequest wanted, SessionPlan plan, PlanRequest request) =>
-        ChangeRequest.Of(request.Actor, request.TicketId, (clock?.Time ?? time).GetUtcNow(), wanted, plan) with
-        {
-            OnCall = onCall?.Of(Tenant) ?? [],
-            Origin = request.Origin,
-            Record = changes is not null && wanted.Policy.ReadsChangeRecords ? await changes.Find(request.TicketId) : null,
-        };
-
-    /// <summary>The plan of somebody who makes the change alone, or why that may not be.</summary>
-    private async Task<CompiledPlan> Alone(CompileRequest wanted, CompiledPlan compiled, SessionPlan plan, PlanRequest request, string reason)
-    {
-        var (rule, refused) = EmergencyJudge.Judge(wanted.Policy, plan, await Change(wanted, plan, request), reason);
-        return rule is null ? compiled with { Problems = [refused!, .. compiled.Problems] } : PlanCompiler.Compile(wanted with { Emergency = rule });
-    }
-
-    /// <summary>A second judge is asked each time, for its policy may change at any time; so these plans are not kept.</summary>
-    private static async Task<CompileRequest> WithOpinions(IPolicyJudge judge, CompileRequest request) =>
-        PlanCompiler.Compile(request).Plan is { } alone
-            ? request with { Opinions = await SecondOpinions.Ask(judge, alone, CancellationToken.None) }
-            : request;
 
     /// <summary>
     /// The runbook with the folders that its steps name: those that came with it, else those that the newest version has, which an editor of text
@@ -320,7 +279,7 @@ internal sealed partial class RunbookCatalogGrain(
                 c => new KnownCredential(c.Key, c.Value.ToImmutableDictionary(v => v.Scope, v => v.Capability)),
                 StringComparer.Ordinal
             );
-        _plans.Clear();
+        _plans = new();
     }
 
     private void LookAtHosts()
@@ -328,7 +287,7 @@ internal sealed partial class RunbookCatalogGrain(
         if (hosts is null || _hostsVersion == hosts.Version) return;
         _hostsVersion = hosts.Version;
         _hosts = hosts.Of(Tenant);
-        _plans.Clear();
+        _plans = new();
     }
 
     // With several environments a guess could act in the wrong one.
@@ -383,6 +342,9 @@ internal sealed partial class RunbookCatalogGrain(
         "tenant {TenantId}: runbook {RunbookId} version {Version} was stored under older rules and cannot start: {Problems}"
     )]
     private partial void LogOutdated(string tenantId, string runbookId, int version, string problems);
+
+    [LoggerMessage(2152, LogLevel.Warning, "tenant {TenantId}: runbook {RunbookId} can start but has an invalid condition ({Field}): {Problem}")]
+    private partial void LogImpossibleCondition(string tenantId, string runbookId, string field, string problem);
 
     private PutRunbookReply Stored(RunbookDocument document, bool isNew, bool isUnchanged) =>
         new(document, isNew, isUnchanged, [], null) { UsedBy = UsersOf(document.RunbookId, document.Version) };

@@ -68,6 +68,8 @@ public sealed class CommitTaker(
     {
         if (content.Policy is not { } text) return (null, []);
         if (policy.File is { } file) return (null, [new(source.Policy!, 1, 1, $"This installation keeps its policy in the file {file}.")]);
+        // The policy in force may have conditions that this release refuses. That must not hold up the commit's runbooks.
+        if (text == policy.Of(source.Tenant).Text) return (null, []);
         var data = PolicyData.Load(text, out var problems, source.Policy);
         return (data, [.. problems.Select(p => FileProblem.Of(source.Policy!, p))]);
     }

@@ -14,11 +14,10 @@ internal sealed partial class CelExpression
     // Each macro goes through a list, and inside another one through it as often as that is long.
     private const int MostMacros = 2;
     private const int DeepestNesting = 20;
-    private static readonly string[] Macros = ["all", "exists", "exists_one", "filter", "map"];
-    private static readonly CelEnvironment Language = Make();
-    private readonly CelProgramDelegate _program;
+    private readonly IParseTree _tree;
+    private readonly CelProgram _program;
 
-    private CelExpression(CelProgramDelegate program, ImmutableArray<IToken> tokens) => (_program, Tokens) = (program, tokens);
+    private CelExpression(IParseTree tree, CelProgram program, ImmutableArray<IToken> tokens) => (_tree, _program, Tokens) = (tree, program, tokens);
 
     /// <summary>Its words and signs.</summary>
     public ImmutableArray<IToken> Tokens { get; }
@@ -42,21 +41,21 @@ internal sealed partial class CelExpression
 
         try
         {
-            var tree = Language.Parse(text);
-            ImmutableArray<IToken> tokens = [.. Leaves(tree)];
+            var tree = CelSyntax.Language.Parse(text);
+            ImmutableArray<IToken> tokens = [.. CelSyntax.ListTokens(tree)];
             if (Skipped(text, tokens) is { } at)
             {
                 (problem, column) = ($"{text[at]} has no meaning here.", at + 1);
                 return null;
             }
 
-            if (tokens.Count(t => Macros.Contains(t.Text, StringComparer.Ordinal)) > MostMacros)
+            if (tokens.Count(t => CelSyntax.Macros.Contains(t.Text)) > MostMacros)
             {
                 problem = $"A condition goes through at most {MostMacros} lists.";
                 return null;
             }
 
-            return new CelExpression(Language.Compile(tree), tokens);
+            return new CelExpression(tree, CelProgram.Compile(tree), tokens);
         }
         catch (CelException error)
         {
@@ -68,46 +67,33 @@ internal sealed partial class CelExpression
     }
 
     /// <summary>The words and signs of an expression that can be read.</summary>
-    public static ImmutableArray<IToken> Read(string text) => [.. Leaves(Language.Parse(text))];
+    public static ImmutableArray<IToken> Read(string text) => [.. CelSyntax.ListTokens(CelSyntax.Language.Parse(text))];
 
     /// <summary>Whether it holds; null with the reason when that cannot be said.</summary>
     /// <param name="known">Values by name: whole numbers as <c>long</c>, lists as arrays, the rest as text, <c>bool</c> or such a table again.</param>
+    /// <param name="budget">The cost that is left for the request.</param>
     /// <param name="problem">Why it cannot be said.</param>
-    public bool? Holds(Dictionary<string, object?> known, out string? problem)
+    public bool? Holds(Dictionary<string, object?> known, EvaluationBudget budget, out string? problem)
     {
-        problem = null;
+        object? result = null;
+        problem = "it is neither true nor false";
         try
         {
-            var result = _program(known);
-            if (result is bool holds)
-                return holds;
-            problem = "it is neither true nor false";
+            if (!budget.IsExceeded)
+                result = _program.Evaluate(known, budget);
         }
-        catch (Exception error)
-            when (error
-                    is CelException
-                        or RegexMatchTimeoutException
-                        or ArgumentException
-                        or NotSupportedException
-                        or FormatException
-                        or InvalidCastException
-            )
+        catch (Exception error) when (CelSyntax.IsEvaluationError(error))
         {
             problem = error.Message;
         }
 
-        return null;
+        problem = budget.IsExceeded ? EvaluationBudget.Problem : result is bool ? null : problem;
+        return problem is null ? (bool?)result : null;
     }
 
-    private static CelEnvironment Make()
-    {
-        var language = new CelEnvironment(null, null);
-        // What a step printed must not be able to keep an expression busy.
-        language.RegisterFunction("matches", [typeof(string), typeof(string)], static words =>
-            Regex.IsMatch((string)words[0]!, (string)words[1]!, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, TimeSpan.FromSeconds(1))
-        );
-        return language;
-    }
+    /// <summary>Describes a part that can never be true; null when there is none.</summary>
+    /// <param name="findDomain">Returns the values of a dotted path, or null when they are not known.</param>
+    public string? FindImpossiblePart(Func<string, ValueDomain?> findDomain) => ImpossibleConditions.FindProblem(_tree, findDomain);
 
     /// <summary>The first character outside quotes that the language does not have; its lexer would silently pass over it.</summary>
     private static int? Strange(string text)
@@ -148,13 +134,6 @@ internal sealed partial class CelExpression
         }
 
         return deepest;
-    }
-
-    private static IEnumerable<IToken> Leaves(IParseTree node)
-    {
-        if (node is ITerminalNode { Symbol.Type: not TokenConstants.EOF } leaf)
-            return [leaf.Symbol];
-        return Enumerable.Range(0, node.ChildCount).SelectMany(i => Leaves(node.GetChild(i)));
     }
 
     /// <summary>A character that the grammar silently passed over: <c>a = b</c> must not be read as <c>a b</c>.</summary>

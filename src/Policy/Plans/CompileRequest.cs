@@ -1,5 +1,6 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
@@ -60,8 +61,8 @@ public sealed record CompileRequest
     /// <summary>What the organisation's requirements demand of the plan that this request makes without them; null when nothing.</summary>
     public RequirementFindings? Requirements { get; init; }
 
-    /// <summary>The rule by which the requester makes the change alone; null when others are asked.</summary>
-    public RuleHit? Emergency { get; init; }
+    /// <summary>The steps that the requester may run without approval in an emergency; null when others are asked.</summary>
+    public EmergencyGrant? Emergency { get; init; }
 
     /// <summary>The revision of everything that judged.</summary>
     internal string PolicyRevision => Opinions is null ? Policy.Revision : Policy.Revision + "+" + Opinions.Revision;

@@ -1,5 +1,6 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
@@ -16,7 +17,7 @@ namespace Cavra.Actors.Plans;
 /// <param name="emergency">The rule by which gates open although nobody was asked; null when people are.</param>
 internal sealed class GatePlanner(
     IReadOnlyList<(PlannedStep Planned, RunbookStep Step)> steps, int count, AutoApproval automatic, bool isAsked,
-    RuleHit? emergency = null)
+    EmergencyGrant? emergency = null)
 {
     /// <summary>Groups in which steps have previews: these run right before the group, and what they found is decided on with it.</summary>
     private readonly HashSet<string> _previewed =
@@ -140,14 +141,19 @@ internal sealed class GatePlanner(
         if (covered.Count > 10 || covered is [{ Step.Wave: not null }, _, ..])
             obstacles = [.. obstacles.DistinctBy(o => o.Id)];
         var opens = obstacles.Count == 0 && !asksPeople;
+        // A step outside the emergency rule keeps its approval, and so does the gate that it shares with others.
+        var granted = emergency is not null
+            && covered.All(s => emergency.Covers(s.Planned.Number) || (!asksPeople && automatic.Obstacle(s.Planned, s.Step) is null))
+                ? emergency.Rule
+                : null;
         return new PlannedGate
         {
             StepNumbers = numbers,
             BeforeStep = before,
             Quorum = Combined(covered),
-            Automatic = opens || emergency is not null,
+            Automatic = opens || granted is not null,
             Rules = opens ? [automatic.Reason(covered)]
-                : emergency is not null ? [emergency, .. obstacles]
+                : granted is not null ? [granted, .. obstacles]
                 : why is null ? [.. obstacles]
                 : [why, .. obstacles],
             Digest = StepDigest.OfGate([.. covered.Select(s => s.Planned)]),

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Expressions;
 using Cavra.Actors.Inputs;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Rollouts;
@@ -42,9 +43,11 @@ public static class PlanCompiler
             planner.HostProblems[steps.FindIndex(s => s.Step.Wave?.Key == key) + 1] = problem;
         if (PlanProblems.HostsInvalid(planner.HostProblems) is { } hosts)
             problems.Add(hosts);
-        problems.AddRange(
-            planner.ConditionProblems.Select(p => Refusal.Of("condition_invalid", $"The condition of step {p.Key} cannot be decided: {p.Value}"))
-        );
+        problems.AddRange(planner.ConditionProblems.Select(p => Refusal.Of(
+            p.Value == EvaluationBudget.Problem ? EvaluationBudget.ErrorCode : "condition_invalid",
+            $"The condition of step {p.Key} cannot be decided: {p.Value}")));
+        if (request.Requirements?.Refusal is { } tooCostly)
+            problems.Add(tooCostly);
         problems.AddRange(PlanProblems.Of(request, [.. steps.Where(s => s.Planned.Omitted is null)], planner.ValueProblems, profile));
         if (planner.HasTooManyQuorums)
             problems.Add(Refusal.Of("quorum_unsatisfiable", "The people whom requirements name for a step are too many to be one quorum."));

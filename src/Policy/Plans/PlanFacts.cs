@@ -12,7 +12,7 @@ public static class PlanFacts
     {
         Requester = origin?.Source ?? request.Actor.Source,
         Groups = request.Actor.Roles.Sum(r => r.Length) <= RunFacts.MaxText ? request.Actor.Roles : default,
-        HostCount = HostNames(planned.Plan!).Count(),
+        HostCount = AffectedHosts.ListForRun(planned.Plan!).Count(),
         BlastRadius = planned.Plan!.Steps.Where(s => s.Omitted is null).Select(s => s.BlastRadius).DefaultIfEmpty().Max(),
         Hosts = planned.Hosts,
     };
@@ -21,13 +21,10 @@ public static class PlanFacts
     internal static ImmutableArray<LabelledHosts> Hosts(SessionPlan plan, IReadOnlyDictionary<string, InventoryHost> inventory)
     {
         // No label has a control character.
-        var alike = HostNames(plan).Select(n => inventory[n]).GroupBy(h => string.Join('\n', h.Labels.Select(l => $"{l.Key}\t{l.Value}")))
+        var alike = AffectedHosts.ListForRun(plan).Select(n => inventory[n])
+            .GroupBy(h => string.Join('\n', h.Labels.Select(l => $"{l.Key}\t{l.Value}")))
             .Select(g => (Hosts: new LabelledHosts([.. g.Select(h => h.Name)], g.First().Labels), Length: g.Key.Length + g.Sum(h => h.Name.Length)))
             .ToList();
         return alike.Sum(a => a.Length) <= RunFacts.MaxText ? [.. alike.Select(a => a.Hosts)] : default;
     }
-
-    private static IEnumerable<string> HostNames(SessionPlan plan) =>
-        plan.Steps.Where(s => s is { Omitted: null, Hosts.IsDefault: false }).SelectMany(s => s.Hosts).Select(h => h.Name)
-            .Distinct(StringComparer.Ordinal);
 }

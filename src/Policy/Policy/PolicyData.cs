@@ -151,6 +151,12 @@ public sealed class PolicyData
     /// <summary>Whether decisions depend on who asks, for which ticket and when.</summary>
     public bool HasRequirements => !Requirements.IsEmpty;
 
+    /// <summary>Conditions that can never be true. Only <see cref="LoadInForce"/> accepts data that has any.</summary>
+    public IReadOnlyList<RunbookProblem> Warnings { get; internal init; } = [];
+
+    /// <summary>Whether a break-glass can lift a denial.</summary>
+    public bool HasBreakGlassExceptions => Requirements.Any(r => r.ExceptBreakGlass);
+
     /// <summary>Whether decisions depend on the ticket's change record.</summary>
     public bool ReadsChangeRecords => Requirements.Any(r => r.When.ReadsChange) || Emergencies.Any(e => e.When.ReadsChange);
 
@@ -176,6 +182,18 @@ public sealed class PolicyData
     /// <param name="problems">What is wrong, none when the data can be used.</param>
     /// <param name="source">The file's name for denials.</param>
     public static PolicyData? Load(string text, out IReadOnlyList<RunbookProblem> problems, string? source = null)
+    {
+        if (LoadInForce(text, out problems, source) is not { } data)
+            return null;
+        problems = data.Warnings;
+        return problems.Count == 0 ? data : null;
+    }
+
+    /// <summary>
+    /// Reads data that is already in force. Unlike <see cref="Load"/>, it accepts conditions that can never be true and lists them in
+    /// <see cref="Warnings"/>: earlier releases accepted them, and an upgrade must not stop all runs.
+    /// </summary>
+    public static PolicyData? LoadInForce(string text, out IReadOnlyList<RunbookProblem> problems, string? source = null)
     {
         var list = new ProblemList();
         var root = Encoding.UTF8.GetByteCount(text) > TreeLimits.Bytes ? TooLarge(list) : YamlTree.Read(text, list);

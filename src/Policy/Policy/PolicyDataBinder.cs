@@ -13,6 +13,7 @@ internal static class PolicyDataBinder
     {
         var read = new RawReader(root);
         var allow = root.Fields.FirstOrDefault(f => f.Name == "allow")?.Mark.Line ?? 1;
+        var impossible = new ProblemList();
         return new PolicyData(revision)
         {
             Source = source,
@@ -23,8 +24,9 @@ internal static class PolicyDataBinder
             DeniedHosts = read.Texts("denied_hosts").ToFrozenSet(StringComparer.OrdinalIgnoreCase),
             Allow = [.. read.List("allow").OfType<RawMap>().Select(Allow)],
             Rules = Rules(read, problems),
-            Requirements = RequirementReader.Read(read, problems),
-            Emergencies = EmergencyReader.Read(read, problems),
+            Requirements = RequirementReader.Read(read, problems, impossible),
+            Emergencies = EmergencyReader.Read(read, problems, impossible),
+            Warnings = impossible.ToList(),
             ReadingUnasked = Profiles(read, "reading_asks_nobody"),
             Blast = root["blast_radius"] is RawMap bounds ? Blast(bounds, problems) : null,
         };

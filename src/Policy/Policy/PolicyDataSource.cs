@@ -32,17 +32,20 @@ public sealed class PolicyDataSource
     private volatile PolicyData _current;
     private (DateTime Written, long Length) _seen;
     private readonly Action<string?>? _changed;
+    private readonly Action<PolicyData>? _loaded;
     private string? _unread;
     private long _lookedAt;
     private volatile State _accepted = new(FrozenDictionary<TenantId, PolicyData>.Empty, null);
 
-    private PolicyDataSource(string? path, TimeProvider time, Action<string?>? changed)
+    private PolicyDataSource(string? path, TimeProvider time, Action<string?>? changed, Action<PolicyData>? loaded)
     {
         _changed = changed;
+        _loaded = loaded;
         _path = path;
         _time = time;
         _lookedAt = time.GetTimestamp();
         _current = path is null ? PolicyData.Default : Read(path, out _seen, out var problems) ?? throw new PolicyDataException(path, problems);
+        loaded?.Invoke(_current);
     }
 
     /// <summary>
@@ -50,8 +53,9 @@ public sealed class PolicyDataSource
     /// cannot be used.
     /// </summary>
     /// <param name="changed">Called when the file changed: with null when the new content is in force, else with <see cref="Problem"/>.</param>
-    public static PolicyDataSource Open(string? path, TimeProvider time, Action<string?>? changed = null) =>
-        new(string.IsNullOrWhiteSpace(path) ? null : path, time, changed);
+    /// <param name="loaded">Called with the data each time the file was read successfully.</param>
+    public static PolicyDataSource Open(string? path, TimeProvider time, Action<string?>? changed = null, Action<PolicyData>? loaded = null) =>
+        new(string.IsNullOrWhiteSpace(path) ? null : path, time, changed, loaded);
 
     /// <summary>The file that is in force for everybody; null when policy is accepted by admins.</summary>
     public string? File => _path;
@@ -91,6 +95,7 @@ public sealed class PolicyDataSource
             {
                 _current = data;
                 _unread = null;
+                _loaded?.Invoke(data);
             }
             else
             {
@@ -109,7 +114,8 @@ public sealed class PolicyDataSource
         {
             var file = new FileInfo(path);
             seen = (file.LastWriteTimeUtc, file.Length);
-            return PolicyData.Load(System.IO.File.ReadAllText(path, new UTF8Encoding(false, throwOnInvalidBytes: true)), out problems, path);
+            var text = System.IO.File.ReadAllText(path, new UTF8Encoding(false, throwOnInvalidBytes: true));
+            return PolicyData.LoadInForce(text, out problems, path);
         }
         catch (DecoderFallbackException error)
         {

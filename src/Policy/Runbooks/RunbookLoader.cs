@@ -165,6 +165,9 @@ public static partial class RunbookLoader
         // What is good in one environment need not be in another.
         foreach (var environment in runbook.Environments.Take(runbook.Values.IsEmpty ? 1 : runbook.Environments.Length))
             new RunbookRules(problems, root, rules.IsStored).Check(StepWave.ForSomeHost(runbook.In(environment)));
+        // Earlier releases accepted conditions that can never be true, and the runbooks that they stored must keep loading.
+        if (!rules.IsStored)
+            rules.CheckImpossibleConditions(runbook);
         return (runbook, rules, NamesOnCall(runbook) is { } step && shapes.Newest.Level < FormatLevel.Fourth
             ? new(FormatLevel.Fourth, step.Path + ".approval.quorum") : shapes.Newest);
     }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Expressions;
 using Cavra.Actors.Inputs;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
@@ -18,6 +19,13 @@ internal sealed partial class RunbookRules
 
     /// <summary>Ids of the steps of the group that is being read.</summary>
     private readonly List<string> _ofGroup = [];
+
+    /// <summary>Reports conditions that can never be true. It needs the runbook as written, before host values are filled in.</summary>
+    public void CheckImpossibleConditions(Runbook runbook)
+    {
+        foreach (var (path, problem) in StepValueDomains.ListImpossibleConditions(runbook))
+            Add(path, problem, ImpossibleConditions.ErrorCode);
+    }
 
     private void CheckCondition(string path, RunbookStep step)
     {

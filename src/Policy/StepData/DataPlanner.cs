@@ -1,3 +1,4 @@
+using Cavra.Actors.Expressions;
 using Cavra.Actors.Inputs;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
@@ -9,6 +10,11 @@ internal sealed class DataPlanner(Runbook runbook, IReadOnlyDictionary<string, s
 {
     private static readonly Dictionary<string, IReadOnlyDictionary<string, object>> NoSteps = [];
     private readonly Dictionary<int, string> _problems = [];
+    private readonly EvaluationBudget _budget = new();
+
+    // The steps of a group repeat their conditions for every round. With the same condition and inputs, the budget reuses the result.
+    private readonly Dictionary<string, StepCondition?> _conditions = new(StringComparer.Ordinal);
+    private Dictionary<string, object>? _known;
 
     /// <summary>Arguments that earlier steps decide on, with what these must find.</summary>
     private readonly IReadOnlyDictionary<string, ImmutableArray<string>> _found = FoundArguments.Needs(runbook.Arguments);
@@ -21,15 +27,16 @@ internal sealed class DataPlanner(Runbook runbook, IReadOnlyDictionary<string, s
     /// <summary>Why the step does not run, if that is known; and what of it is not known yet.</summary>
     public (string? Omitted, StepTemplate? Template) Plan(int number, RunbookStep step)
     {
-        var condition = step.When is { } when ? StepCondition.Parse(when, out _, out _) : null;
+        var condition = step.When is { } when ? ParseCondition(when) : null;
         var needsFound = condition?.Needs.Any(n => _found.ContainsKey(InputOf(n))) == true;
         // Of an input that is not known yet a condition may ask whether it is there at all: it will be.
         if (condition is not null && !(needsFound && step.When!.Contains("has", StringComparison.Ordinal)))
         {
-            var known = _declared.Where(i => !_found.ContainsKey(i.Name)).ToDictionary(i => i.Name, Typed, StringComparer.Ordinal);
-            var holds = condition.Holds(known, NoSteps, out var problem);
-            var isUndecidable = holds is null && !condition.NeedsSteps && !needsFound;
-            if (isUndecidable)
+            _known ??= _declared.Where(i => !_found.ContainsKey(i.Name)).ToDictionary(i => i.Name, Typed, StringComparer.Ordinal);
+            var wasExceeded = _budget.IsExceeded;
+            var holds = condition.Holds(_known, NoSteps, out var problem, _budget);
+            var isUndecidable = _budget.IsExceeded || (holds is null && !condition.NeedsSteps && !needsFound);
+            if (isUndecidable && !wasExceeded)
                 _problems[number] = StepCondition.HostNames(step.When!).FirstOrDefault() is { } host
                     ? $"{host} stands for the host of a group, whose steps stand under `steps`; elsewhere `hosts` chooses them: hosts: 'role=web, site=fra'."
                     : problem!;
@@ -68,6 +75,9 @@ internal sealed class DataPlanner(Runbook runbook, IReadOnlyDictionary<string, s
             }
         );
     }
+
+    private StepCondition? ParseCondition(string when) =>
+        _conditions.TryGetValue(when, out var parsed) ? parsed : _conditions[when] = StepCondition.Parse(when, out _, out _);
 
     private static IEnumerable<string> Own(RunbookStep step) => step.Rollback is { } undo ? StepTemplates.OwnNeeds(step.StepId, undo.Command) : [];
 

@@ -81,10 +81,12 @@ public sealed partial class StepCondition
     /// <summary>Whether it holds; null with the reason when that cannot be said.</summary>
     /// <param name="inputs">Numbers as <c>long</c> or <c>double</c>, the rest as text and <c>bool</c>.</param>
     /// <param name="steps">By step, what is known of it.</param>
+    /// <param name="budget">The cost that is left for the request; a full budget when null.</param>
     public bool? Holds(
         IReadOnlyDictionary<string, object> inputs,
         IReadOnlyDictionary<string, IReadOnlyDictionary<string, object>> steps,
-        out string? problem
+        out string? problem,
+        EvaluationBudget? budget = null
     )
     {
         var known = new Dictionary<string, object?>(StringComparer.Ordinal)
@@ -96,8 +98,11 @@ public sealed partial class StepCondition
                 StringComparer.Ordinal
             ),
         };
-        return _expression.Holds(known, out problem);
+        return _expression.Holds(known, budget ?? new(), out problem);
     }
+
+    /// <inheritdoc cref="CelExpression.FindImpossiblePart"/>
+    internal string? FindImpossiblePart(Func<string, ValueDomain?> findDomain) => _expression.FindImpossiblePart(findDomain);
 
     /// <summary>Paths that begin with <c>inputs</c> or <c>steps</c>; of the latter at most three words.</summary>
     private static ImmutableArray<string> Names(ImmutableArray<IToken> tokens)

@@ -37,9 +37,10 @@ internal sealed partial class AcceptedPolicies(SiloStorage storage, PolicyDataSo
     private (long Revision, PolicyData Data, string? Problem) Read(Registry<AcceptedPolicy> registry, PolicyData? former)
     {
         var text = registry.Items[AcceptedPolicy.Name].Data;
-        if (PolicyData.Load(text, out var problems, Source) is { } data)
+        if (PolicyData.LoadInForce(text, out var problems, Source) is { } data)
         {
             LogInForce(registry.Tenant.Value, data.Revision);
+            PolicyChangeLog.LogWarnings(_log, data, $"the policy of tenant {registry.Tenant}");
             return (registry.Revision, data, null);
         }
 

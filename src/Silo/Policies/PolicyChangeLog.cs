@@ -1,3 +1,4 @@
+using Cavra.Actors.Policy;
 using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Silo.Policies;
@@ -14,6 +15,15 @@ internal static partial class PolicyChangeLog
             else NotInForce(logger, problem);
         };
     }
+
+    /// <summary>Logs each condition of the policy in force that can never be true.</summary>
+    public static void LogWarnings(ILogger logger, PolicyData data, string source)
+    {
+        foreach (var warning in data.Warnings) LogImpossibleCondition(logger, source, warning.Line, warning.Path, warning.Message);
+    }
+
+    [LoggerMessage(2606, LogLevel.Warning, "{Source} is in force but has an invalid condition in line {Line} ({Field}): {Problem}")]
+    private static partial void LogImpossibleCondition(ILogger logger, string source, int line, string field, string problem);
 
     [LoggerMessage(2601, LogLevel.Information, "the policy data changed; the new revision is in force")]
     private static partial void InForce(ILogger logger);

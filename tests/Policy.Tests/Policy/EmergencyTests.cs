@@ -48,7 +48,7 @@ public sealed class EmergencyTests
     public void PlanOfAnEmergency_AsksNobody_AndSaysWhomItPassedOver()
     {
         var request = Request(Payments, rollback: true);
-        var alone = PlanFixture.Plan(request with { Emergency = new(EmergencyJudge.RuleId, "ann is on call") });
+        var alone = PlanFixture.Plan(request with { Emergency = new(new RuleHit(EmergencyJudge.RuleId, "ann is on call")) });
         alone.Gates.ShouldAllBe(g => g.Automatic);
         alone.Gates.ShouldContain(g => g.Rules[0].Id == EmergencyJudge.RuleId && g.Quorum == "2 of approver");
     }
@@ -66,7 +66,8 @@ public sealed class EmergencyTests
             At = new(2026, 12, 20, 3, 0, 0, TimeSpan.Zero),
             Labels = ImmutableDictionary<string, ImmutableSortedDictionary<string, string>>.Empty,
         };
-        return EmergencyJudge.Judge(request.Policy, PlanCompiler.Compile(request).Plan!, change, "the shop is down");
+        var (grant, refused) = EmergencyJudge.Judge(request.Policy, PlanCompiler.Compile(request).Plan!, change, "the shop is down", new());
+        return (grant?.Rule, refused);
     }
 
     private static CompileRequest Request(string emergencies, bool rollback) =>

@@ -1,3 +1,4 @@
+using Cavra.Actors.ChangeRecords;
 using Cavra.Actors.Clock;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Dispatch;
@@ -7,6 +8,7 @@ using Cavra.Actors.Journal;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Registries;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
@@ -47,7 +49,9 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRemindable, 
         SessionTelemetry? telemetry = null,
         IPolicyJudge? judge = null,
         IClusterFormat? format = null,
-        WallClock? wall = null
+        WallClock? wall = null,
+        IChangeRecords? changeRecords = null,
+        IRegistryDirectory<InventoryHost>? hosts = null
     )
     {
         _format = format;
@@ -59,7 +63,8 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRemindable, 
         _worker = new(_context, _stored, _targets);
         _queue = new(_context, _worker);
         var approvals = new SessionApprovals(_context, _stored, _targets);
-        _effects = new(_stored, _context, _deadlines, _dispatch, _worker, _targets, approvals, new(_stored, judge));
+        var changeCheck = new SessionChangeCheck(_context, _stored, _targets, changeRecords, hosts);
+        _effects = new(_stored, _context, _deadlines, _dispatch, _worker, _targets, approvals, new(_stored, judge), changeCheck);
         _commands = new(_context, _stored, _effects, _dispatch, _targets, auditLog);
         _voting = new(_context, _stored, _effects, _deadlines, _targets, approvals, _commands);
         _followers = new(e => SessionLog.FollowerRemoved(log, e, _context.Id));

@@ -14,7 +14,8 @@ internal sealed class SessionEffects(
     SessionWorkerLink worker,
     SessionTargetLocks targets,
     SessionApprovals approvals,
-    SecondOpinion opinion
+    SecondOpinion opinion,
+    SessionChangeCheck changeCheck
 )
 {
     /// <summary>Effects may lead to events and these to effects; more rounds than this in one turn would be a bug, and the timer goes on.</summary>
@@ -113,6 +114,7 @@ internal sealed class SessionEffects(
             { State: SessionState.WaitingForApproval } => await approvals.Synchronize() && !ReferenceEquals(session, stored.Current),
             { Placement.Kind: PlacementKind.Seeking } => await dispatch.Seek(session),
             { Placement.Kind: PlacementKind.Offered } or { Run: not null } => false,
+            { State: SessionState.Executing } when changeCheck.IsDue(session) => await changeCheck.ContinueAsync(session),
             { TargetsWaitSince: not null, Placement.Ready: true } => await targets.Fetch(session),
             { State: SessionState.Executing } => await opinion.Ask(session),
             _ => false,

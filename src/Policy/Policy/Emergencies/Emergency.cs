@@ -11,7 +11,7 @@ internal sealed record Emergency
     /// <summary>The schedule that has the person on call.</summary>
     public required string OnCall { get; init; }
 
-    /// <summary>What must hold of every step that changes something.</summary>
+    /// <summary>Which steps it covers. It must cover every step that changes something.</summary>
     public required RequirementCondition When { get; init; }
 
     /// <summary>On how many hosts at most.</summary>

@@ -1,4 +1,6 @@
+using Cavra.Actors.Expressions;
 using Cavra.Actors.OnCall;
+using Cavra.Actors.Plans;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
@@ -11,57 +13,79 @@ public static class EmergencyJudge
     /// <summary>The rule under which a gate opens without the people whom it names.</summary>
     public const string RuleId = "emergency.alone";
 
-    /// <summary>The rule that stands in for the approvals; or why there is none.</summary>
+    /// <summary>The permission that stands in for the approvals; or why there is none.</summary>
     /// <param name="data">The policy data in force.</param>
     /// <param name="plan">The plan as it would be without an emergency.</param>
     /// <param name="change">Who asks, and when.</param>
     /// <param name="reason">Why, in that person's words.</param>
-    public static (RuleHit? Rule, Refusal? Refused) Judge(PolicyData data, SessionPlan plan, ChangeRequest change, string reason)
+    /// <param name="budget">The cost that is left for the request.</param>
+    public static (EmergencyGrant? Grant, Refusal? Refused) Judge(
+        PolicyData data, SessionPlan plan, ChangeRequest change, string reason, EvaluationBudget budget)
     {
         if (data.Emergencies.IsEmpty)
             return Refuse($"Nobody may change anything alone here: {data.Source} has no `emergencies`.");
         if (change.Kind != SessionSource.Person || change.Person != change.Requester)
             return Refuse("Only a person who is on call may, and no program or agent for them.");
-        var groups = change.Groups.IsDefault ? [] : change.Groups;
-        var own = data.Emergencies.Where(e => groups.Contains(OnCallRole.Of(e.OnCall))).ToList();
+        var own = ListRules(data, change);
         if (own.Count == 0)
             return Refuse($"You are not on call for {string.Join(" or ", data.Emergencies.Select(e => e.OnCall).Distinct(StringComparer.Ordinal))}.");
-        var steps = plan.Steps.Where(s => s is { Omitted: null, Ask: null } && !ReadingProof.ChangesNothing(s, plan.EnvironmentProfile, data))
-            .ToList();
-        var problems = own.Select(e => Problem(e, data, plan, steps, change)).ToList();
-        var at = problems.IndexOf(null);
-        if (at < 0)
-            return Refuse(problems[0]!);
-        var rule = own[at];
-        return (
-            new(RuleId, $"{change.Requester} is on call for {rule.OnCall} and makes this change alone: {reason} "
-                + $"(emergency {rule.Id} in {data.Source}, line {rule.Line}). It is reviewed afterwards."),
-            null);
-    }
-
-    private static (RuleHit?, Refusal?) Refuse(string why) =>
-        (null, Refusal.Of("emergency_refused", why + " Start it without an emergency, and others are asked."));
-
-    private static string? Problem(Emergency rule, PolicyData data, SessionPlan plan, List<PlannedStep> steps, ChangeRequest change)
-    {
-        var hosts = steps.Where(s => !s.Hosts.IsDefault).SelectMany(s => s.Hosts).Select(h => h.Name).Distinct(StringComparer.Ordinal).Count();
-        if (hosts > rule.Hosts)
-            return $"It changes {hosts} hosts, and alone you may change {rule.Hosts} (emergency {rule.Id}).";
-        if (steps.Find(s => s.Irreversible || s.Rollback is null) is { } final)
-            return $"Step {final.Number} ({final.Name}) has no rollback, and alone you may only do what can be undone.";
-        var facts = new ChangeFacts(plan, change, rule.When.Labels.ToHashSet(StringComparer.Ordinal));
-        foreach (var step in steps.SelectMany(s => StepAccounts.SplitByAccount(s, plan.EnvironmentProfile)))
+        var steps = SplitByChange(data, plan);
+        var results = new List<(EmergencyGrant? Grant, string? Problem)>();
+        foreach (var rule in own)
         {
-            var known = facts.Of(step, reads: false);
-            known["now"] = ChangeFacts.Time(change.At, TimeZoneInfo.Utc);
-            // What cannot be decided is no permission.
-            if (!rule.When.Holds(known, out var problem) || problem is not null)
-            {
-                return $"Step {step.Number} ({step.Name}) is none that you may do alone: {rule.When.Text} "
-                    + $"(emergency {rule.Id}, line {rule.Line} of {data.Source}).";
-            }
+            var scope = new EmergencyScope(rule, data, plan, change, budget);
+            var place = $"emergency {rule.Id} in {data.Source}, line {rule.Line}";
+            var problem = FindProblem(rule, scope, data, plan, [.. steps[true]]);
+            var hit = new RuleHit(
+                RuleId,
+                $"{change.Requester} is on call for {rule.OnCall} and makes this change alone: {reason} ({place}). It is reviewed afterwards.");
+            var excluded = steps[false].Where(step => !scope.Covers(step, changes: false)).Select(step => step.Number);
+            results.Add(problem is null ? (new(hit) { ExcludedSteps = [.. excluded] }, null) : (null, problem));
+            if (budget.IsExceeded)
+                return (null, Refusal.Of(EvaluationBudget.ErrorCode, $"The condition of {place} cannot be decided: {EvaluationBudget.Problem}."));
         }
 
-        return null;
+        return results.Select(r => r.Grant).OfType<EmergencyGrant>().MinBy(g => g.ExcludedSteps.Count) is { } widest
+            ? (widest, null)
+            : Refuse(results[0].Problem!);
+    }
+
+    /// <summary>Explains why the change record no longer allows an emergency run; null when it does, or when no rule depends on it.</summary>
+    internal static RuleHit? FindLapsedGrant(PolicyData data, SessionPlan plan, ChangeRequest change, EvaluationBudget budget)
+    {
+        var own = ListRules(data, change);
+        if (own.Find(rule => rule.When.ReadsChange) is not { } first || !plan.Gates.Any(gate => gate.Rules.Any(hit => hit.Id == RuleId)))
+            return null;
+        var changes = SplitByChange(data, plan)[true].ToList();
+        if (own.Exists(rule => FindProblem(rule, new(rule, data, plan, change, budget), data, plan, changes) is null))
+            return null;
+        var record = change.Record?.Problem is { } problem
+            ? $" The change record cannot be read: {problem}."
+            : RequirementEvaluator.DescribeRecord(change);
+        return new(RuleId, $"Emergency {first.Id} in {data.Source}, line {first.Line}, no longer covers this run.{record}");
+    }
+
+    private static List<Emergency> ListRules(PolicyData data, ChangeRequest change) =>
+        change.Groups.IsDefault ? [] : [.. data.Emergencies.Where(e => change.Groups.Contains(OnCallRole.Of(e.OnCall)))];
+
+    private static ILookup<bool, PlannedStep> SplitByChange(PolicyData data, SessionPlan plan) =>
+        plan.Steps.Where(s => s is { Omitted: null, Ask: null }).ToLookup(s => !ReadingProof.ChangesNothing(s, plan.EnvironmentProfile, data));
+
+    private static (EmergencyGrant?, Refusal?) Refuse(string why) =>
+        (null, Refusal.Of("emergency_refused", why + " Start it without an emergency, and others are asked."));
+
+    private static string? FindProblem(Emergency rule, EmergencyScope scope, PolicyData data, SessionPlan plan, List<PlannedStep> changes)
+    {
+        var hosts = AffectedHosts.ListForSteps(plan, changes).Count();
+        if (hosts > rule.Hosts)
+            return $"It changes {hosts} hosts, and alone you may change {rule.Hosts} (emergency {rule.Id}).";
+        if (changes.Find(s => s.Irreversible || s.Rollback is null) is { } final)
+            return $"Step {final.Number} ({final.Name}) has no rollback, and alone you may only do what can be undone.";
+        if (changes.Find(s => !scope.Covers(s, changes: true)) is not { } outside)
+            return null;
+        var isAboutHosts = rule.When.Facts.Any(f => f is ("hosts", _) or ("run", "hosts"));
+        return $"Step {outside.Number} ({outside.Name}) is none that you may do alone: {rule.When.Text} "
+            + $"(emergency {rule.Id}, line {rule.Line} of {data.Source})."
+            + (isAboutHosts && !scope.IsOnHosts(outside, changes: true) ? " A condition about hosts covers only steps that act on those hosts." : "");
     }
 }

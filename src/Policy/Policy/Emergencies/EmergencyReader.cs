@@ -1,3 +1,4 @@
+using Cavra.Actors.Expressions;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Runbooks.Reading;
 
@@ -6,7 +7,7 @@ namespace Cavra.Actors.Policy.Emergencies;
 /// <summary>Reads the emergencies of the policy data; one that cannot be judged is refused with its place.</summary>
 internal static class EmergencyReader
 {
-    public static ImmutableArray<Emergency> Read(RawReader data, ProblemList problems)
+    public static ImmutableArray<Emergency> Read(RawReader data, ProblemList problems, ProblemList impossible)
     {
         var all = ImmutableArray.CreateBuilder<Emergency>();
         foreach (var (map, i) in data.List("emergencies").OfType<RawMap>().Select((m, i) => (m, i)))
@@ -17,10 +18,15 @@ internal static class EmergencyReader
                 continue;
             if (all.Any(e => e.Id == id))
                 problems.Add(map.Mark, $"emergencies[{i}].id", $"The emergency {id} is given twice.");
-            if (RequirementCondition.Parse(text, out var problem, out var column) is { } when)
-                all.Add(new() { Id = id, OnCall = schedule, When = when, Hosts = hosts, Line = map.Mark.Line });
-            else
+            if (RequirementCondition.Parse(text, out var problem, out var column) is not { } when)
+            {
                 problems.Add(map["when"]!.Mark, $"emergencies[{i}].when", $"{problem} (character {column})");
+                continue;
+            }
+
+            if (when.FindImpossiblePart() is { } part)
+                impossible.Add(map["when"]!.Mark, $"emergencies[{i}].when", part, ImpossibleConditions.ErrorCode);
+            all.Add(new() { Id = id, OnCall = schedule, When = when, Hosts = hosts, Line = map.Mark.Line });
         }
 
         return all.ToImmutable();

@@ -1,5 +1,7 @@
 using System.Collections.Frozen;
+using Cavra.Actors.Expressions;
 using Cavra.Actors.OnCall;
+using Cavra.Actors.Plans;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -24,25 +26,54 @@ internal sealed class ChangeFacts(SessionPlan plan, ChangeRequest change, IReadO
         ["now"] = ["weekday", "hour", "minute", "day", "month", "year", "date", "time"],
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
+    /// <summary>Every value that the fact <c>change</c> can have once the record is known.</summary>
+    public static readonly ImmutableArray<Dictionary<string, object?>> PossibleRecords =
+    [
+        Known(("found", false), ("approved", false), ("in_window", false)),
+        Known(("found", true), ("approved", false), ("in_window", false)),
+        Known(("found", true), ("approved", false), ("in_window", true)),
+        Known(("found", true), ("approved", true), ("in_window", false)),
+        Known(("found", true), ("approved", true), ("in_window", true)),
+    ];
+
     private readonly Dictionary<string, object?> _ofRun = OfRun(plan, change);
     private readonly Dictionary<string, object?> _hosts = new(StringComparer.Ordinal);
 
-    /// <summary>The facts of one step, less the time.</summary>
-    public Dictionary<string, object?> Of(PlannedStep step, bool reads)
+    // Steps with the same hosts share one list, so that the evaluation budget reuses their results.
+    private readonly Dictionary<string, object?[]> _lists = new(StringComparer.Ordinal);
+
+    /// <summary>
+    /// Lists the facts of a step, without the time: once for each account that it uses. A group's step with hosts of its own is listed with and
+    /// without the group's hosts, because more hosts make a condition such as <c>hosts.all(...)</c> hold less often.
+    /// </summary>
+    public List<Dictionary<string, object?>> ListViews(PlannedStep step, bool reads)
+    {
+        var (all, own) = (GetHostList(AffectedHosts.ListForStep(plan, step)), GetHostList(AffectedHosts.ListOwn(step)));
+        object?[][] lists = own.Length == 0 || own == all ? [all] : [all, own];
+        return [.. StepAccounts.SplitByAccount(step, plan.EnvironmentProfile).SelectMany(_ => lists, (s, hosts) => CreateView(s, reads, hosts))];
+    }
+
+    /// <summary>Makes every condition that reads the hosts of a view undecidable.</summary>
+    public static void HideHosts(Dictionary<string, object?> view)
+    {
+        view["run"] = ((Dictionary<string, object?>)view["run"]!).Where(f => f.Key != "hosts").ToDictionary(StringComparer.Ordinal);
+        view["hosts"] = view["run.hosts"] = CelProgram.Unavailable;
+    }
+
+    private Dictionary<string, object?> CreateView(PlannedStep step, bool reads, object?[] hosts)
     {
         if (!_ofRun.ContainsKey("run"))
         {
-            var steps = plan.Steps.Where(s => s.Omitted is null).ToList();
             _ofRun["run"] = new Dictionary<string, object?>(StringComparer.Ordinal)
             {
-                ["hosts"] = Hosts(steps),
-                ["blast_radius"] = steps.Max(s => s.BlastRadius).WireName(),
+                ["hosts"] = GetHostList(AffectedHosts.ListForRun(plan)),
+                ["blast_radius"] = plan.Steps.Where(s => s.Omitted is null).Max(s => s.BlastRadius).WireName(),
             };
         }
 
         return new Dictionary<string, object?>(_ofRun, StringComparer.Ordinal)
         {
-            ["hosts"] = Hosts([step]),
+            ["hosts"] = hosts,
             ["step"] = new Dictionary<string, object?>(StringComparer.Ordinal)
             {
                 ["number"] = (long)step.Number,
@@ -103,18 +134,27 @@ internal sealed class ChangeFacts(SessionPlan plan, ChangeRequest change, IReadO
         };
     }
 
-    private object?[] Hosts(IEnumerable<PlannedStep> steps) =>
-        [.. steps.Where(s => !s.Hosts.IsDefault).SelectMany(s => s.Hosts).Select(h => h.Name).Distinct(StringComparer.Ordinal).Select(Host)];
+    private object?[] GetHostList(IEnumerable<string> hosts)
+    {
+        var names = hosts.ToList();
+        var key = string.Join('\n', names);
+        return _lists.TryGetValue(key, out var known) ? known : _lists[key] = [.. names.Select(Host)];
+    }
 
     private object? Host(string name)
     {
         if (_hosts.TryGetValue(name, out var known))
             return known;
         var host = new Dictionary<string, object?>(StringComparer.Ordinal);
-        foreach (var label in labels)
-            host[label] = "";
-        foreach (var (label, value) in change.Labels.GetValueOrDefault(name, ImmutableSortedDictionary<string, string>.Empty))
-            host[label] = value;
+        // Labels that were not recorded with a run are unknown, not empty.
+        if ((change.Labels.GetValueOrDefault(name) ?? change.Inventory.GetValueOrDefault(name)?.Labels) is { } own)
+        {
+            foreach (var label in labels)
+                host[label] = "";
+            foreach (var (label, value) in own)
+                host[label] = value;
+        }
+
         host["name"] = name;
         return _hosts[name] = host;
     }

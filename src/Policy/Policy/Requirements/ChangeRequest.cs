@@ -1,4 +1,5 @@
 using Cavra.Actors.ChangeRecords;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Plans;
@@ -39,6 +40,9 @@ public sealed record ChangeRequest
     /// <summary>The labels of each host.</summary>
     public required ImmutableDictionary<string, ImmutableSortedDictionary<string, string>> Labels { get; init; }
 
+    /// <summary>The current inventory; empty when nobody has looked.</summary>
+    public IReadOnlyDictionary<string, InventoryHost> Inventory { get; init; } = ImmutableDictionary<string, InventoryHost>.Empty;
+
     /// <summary>The break-glass that is in force for the ticket; null when there is none or nobody has looked.</summary>
     public string? BreakGlass { get; init; }
 
@@ -59,8 +63,8 @@ public sealed record ChangeRequest
         At = now,
         RunbookOwner = request.Runbook.Owner ?? "",
         HasOrigin = true,
-        Labels = plan.Steps.Where(s => !s.Hosts.IsDefault).SelectMany(s => s.Hosts).Select(h => h.Name).Distinct(StringComparer.Ordinal)
-            .ToImmutableDictionary(name => name, name => request.Hosts[name].Labels, StringComparer.Ordinal),
+        Labels = AffectedHosts.ListForRun(plan).ToImmutableDictionary(name => name, name => request.Hosts[name].Labels, StringComparer.Ordinal),
+        Inventory = request.Hosts,
     };
 
     /// <summary>A run, by the facts that were recorded with it.</summary>

@@ -7,7 +7,6 @@ namespace Cavra.Actors.Policy.Requirements;
 /// <summary>The condition of a requirement: the language of a step's <c>when</c>, over the facts of a change (<see cref="ChangeFacts"/>).</summary>
 internal sealed partial class RequirementCondition
 {
-    private static readonly string[] Macros = ["all", "exists", "exists_one", "filter", "map"];
     private readonly CelExpression _expression;
 
     private RequirementCondition(CelExpression expression, string text)
@@ -19,7 +18,8 @@ internal sealed partial class RequirementCondition
         ReadsChange = names.Exists(n => n.Name == "change");
         ReadsTime = names.Exists(n => n.Name == "now");
         // has(h.team) asks whether the label is there, so that none may be made up for it.
-        Labels = expression.Tokens.Any(t => t.Text == "has") ? [] : [.. Members(expression).Distinct(StringComparer.Ordinal)];
+        TestsPresence = expression.Tokens.Any(t => t.Text == "has");
+        Labels = TestsPresence ? [] : [.. Members(expression).Distinct(StringComparer.Ordinal)];
     }
 
     /// <summary>As it stands in the file.</summary>
@@ -36,6 +36,9 @@ internal sealed partial class RequirementCondition
 
     /// <summary>Whether its answer can differ from one minute to the next.</summary>
     public bool ReadsTime { get; }
+
+    /// <summary>Whether it uses <c>has</c>, and so handles missing facts itself.</summary>
+    public bool TestsPresence { get; }
 
     /// <summary>Labels that it may read; a host without one has an empty text there.</summary>
     public ImmutableArray<string> Labels { get; }
@@ -65,7 +68,26 @@ internal sealed partial class RequirementCondition
     }
 
     /// <summary>Whether it holds. One that cannot be decided holds, so that a missing fact never makes a decision looser.</summary>
-    public bool Holds(Dictionary<string, object?> facts, out string? problem) => _expression.Holds(facts, out problem) ?? true;
+    public bool Holds(Dictionary<string, object?> facts, EvaluationBudget budget, out string? problem)
+    {
+        if (_expression.Holds(facts, budget, out problem) is not { } holds)
+            return true;
+        if (!ReadsChange || TestsPresence || facts["change"] is not Dictionary<string, object?> { Count: 0 })
+            return holds;
+        // `exists` treats some errors as false. A result without the change record counts only if no record could alter it.
+        foreach (var record in ChangeFacts.PossibleRecords)
+        {
+            if (_expression.Holds(new(facts, StringComparer.Ordinal) { ["change"] = record }, budget, out problem) == holds)
+                continue;
+            problem ??= "the change record is not known";
+            return true;
+        }
+
+        return holds;
+    }
+
+    /// <summary>Describes a part that can never be true; null when there is none.</summary>
+    public string? FindImpossiblePart() => _expression.FindImpossiblePart(FactDomains.FindDomain);
 
     /// <summary>Names at the root of a path with the first member, less the variables of macros such as <c>h</c> in <c>exists(h, ...)</c>.</summary>
     private static IEnumerable<(string Name, string? Member, int Column)> Names(CelExpression expression)
@@ -73,7 +95,7 @@ internal sealed partial class RequirementCondition
         var tokens = expression.Tokens;
         var variables = new HashSet<string>(StringComparer.Ordinal);
         for (var i = 0; i + 2 < tokens.Length; i++)
-            if (Macros.Contains(tokens[i].Text, StringComparer.Ordinal) && tokens[i + 1].Text == "(")
+            if (CelSyntax.Macros.Contains(tokens[i].Text) && tokens[i + 1].Text == "(")
                 variables.Add(tokens[i + 2].Text);
         for (var i = 0; i < tokens.Length; i++)
         {

@@ -1,4 +1,5 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Requirements;
 
@@ -9,8 +10,8 @@ public sealed class RequirementFindings
 
     internal RequirementFindings(ImmutableDictionary<int, ImmutableArray<Demand>> steps) => _steps = steps;
 
-    /// <summary>Whether a denial would fall away with a break-glass for the ticket.</summary>
-    public bool IsLiftedByBreakGlass => _steps.Values.Any(s => s.Any(d => d is { IsDenial: true, ExceptBreakGlass: true }));
+    /// <summary>Set when the conditions exceeded the cost limit. The findings are then incomplete, and the plan must not start.</summary>
+    public Refusal? Refusal { get; internal init; }
 
     /// <summary>Whether a condition asked for what is not known and counts as met for that reason.</summary>
     public bool HasUndecided => _steps.Values.Any(s => s.Any(d => d.IsUndecided));
@@ -52,8 +53,7 @@ public sealed class RequirementFindings
 /// <param name="Hit">Its rule and the reason.</param>
 /// <param name="Quorum">Who must agree; null for a denial, and for one that a break-glass has lifted.</param>
 /// <param name="IsDenial">Whether the step may not run.</param>
-/// <param name="ExceptBreakGlass">Whether a break-glass would lift that.</param>
-internal sealed record Demand(RuleHit Hit, QuorumExpression? Quorum, bool IsDenial, bool ExceptBreakGlass)
+internal sealed record Demand(RuleHit Hit, QuorumExpression? Quorum, bool IsDenial)
 {
     /// <summary>Whether its condition could not be decided.</summary>
     public bool IsUndecided { get; init; }

@@ -1,4 +1,5 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Expressions;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Schedules;
 
@@ -7,7 +8,7 @@ namespace Cavra.Actors.Policy.Requirements;
 /// <summary>Reads the requirements of the policy data. One that cannot be judged is refused with its place; the former data stay in force.</summary>
 internal static class RequirementReader
 {
-    public static ImmutableArray<Requirement> Read(RawReader data, ProblemList problems)
+    public static ImmutableArray<Requirement> Read(RawReader data, ProblemList problems, ProblemList impossible)
     {
         var requirements = ImmutableArray.CreateBuilder<Requirement>();
         foreach (var (map, i) in data.List("requirements").OfType<RawMap>().Select((m, i) => (m, i)))
@@ -17,6 +18,8 @@ internal static class RequirementReader
                 continue;
             if (requirements.Any(r => r.Id == requirement.Id))
                 problems.Add(map.Mark, path + ".id", $"The requirement {requirement.Id} is given twice.");
+            if (requirement.When.FindImpossiblePart() is { } problem)
+                impossible.Add(map["when"]!.Mark, path + ".when", problem, ImpossibleConditions.ErrorCode);
             requirements.Add(requirement);
         }
 

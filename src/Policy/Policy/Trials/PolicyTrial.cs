@@ -1,3 +1,4 @@
+using Cavra.Actors.Expressions;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 
@@ -11,6 +12,9 @@ public sealed class PolicyTrial(PolicyData inForce, PolicyData tried)
 {
     private const int MostExamples = 5;
 
+    // Each run has the budget of its own start. This bounds the trial as a whole.
+    private const long MaxCost = 20 * EvaluationBudget.MaxCost;
+
     // Of fewer runs a condition that always held says nothing.
     private const int FewestRuns = 10;
 
@@ -22,9 +26,15 @@ public sealed class PolicyTrial(PolicyData inForce, PolicyData tried)
     private int _runs;
     private int _unknown;
 
+    /// <summary>Whether the trial reached its cost limit and left out later runs.</summary>
+    public bool IsTruncated { get; private set; }
+
     /// <summary>Counts what would be different for a run.</summary>
     public void Add(PastRun run, SessionPlan plan)
     {
+        IsTruncated = _before.Cost + _after.Cost > MaxCost;
+        if (IsTruncated)
+            return;
         _runs++;
         if (_before.Judge(run, plan) is not { } before || _after.Judge(run, plan) is not { } after)
         {
@@ -56,7 +66,7 @@ public sealed class PolicyTrial(PolicyData inForce, PolicyData tried)
         Since = since,
         Runs = _runs,
         Unknown = _unknown,
-        Complete = isComplete,
+        Complete = isComplete && !IsTruncated,
         Changes =
         [
             .. _changes.OrderBy(c => c.Key.Effect).ThenByDescending(c => c.Value.Runs).ThenBy(c => c.Key.Rule, StringComparer.Ordinal)

@@ -1,3 +1,4 @@
+using Cavra.Actors.Expressions;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
@@ -21,6 +22,9 @@ internal sealed class TrialSide(PolicyData data)
     private readonly Dictionary<string, JudgedPlan> _plans = new(StringComparer.Ordinal);
     private readonly Dictionary<string, TrialVerdict?> _verdicts = new(StringComparer.Ordinal);
 
+    /// <summary>The cost of all conditions evaluated so far.</summary>
+    public long Cost { get; private set; }
+
     /// <summary>Whether something of the plan is not proven to only read.</summary>
     public bool Changes(SessionPlan plan) => Of(plan).Changes;
 
@@ -42,7 +46,9 @@ internal sealed class TrialSide(PolicyData data)
             if (run.Facts is not { } text || JsonSerializer.Deserialize<RunFacts>(text, WireJson.Options) is not { } facts
                 || (facts.Hosts.IsDefault && facts.HostCount > 0))
                 return null;
-            found = RequirementJudge.OfThePast(data, plan, ChangeRequest.Of(facts, run.RequestedBy, run.Owner, run.TicketId, run.At), judged.Reads);
+            var (change, budget) = (ChangeRequest.Of(facts, run.RequestedBy, run.Owner, run.TicketId, run.At), new EvaluationBudget());
+            found = RequirementJudge.OfThePast(data, plan, change, judged.Reads, budget);
+            Cost += budget.Spent;
             if (found is { HasUndecided: true })
                 return null;
         }

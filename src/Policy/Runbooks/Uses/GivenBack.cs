@@ -1,3 +1,4 @@
+using Cavra.Actors.Expressions;
 using Cavra.Actors.Inputs;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
@@ -12,7 +13,7 @@ namespace Cavra.Actors.Runbooks;
 /// <param name="report">Takes problems.</param>
 internal sealed class GivenBack(ReportProblem report)
 {
-    private readonly Dictionary<string, (string RunbookId, Dictionary<string, string> Names)> _uses = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (Runbook Runbook, Dictionary<string, string> Names)> _uses = new(StringComparer.Ordinal);
 
     /// <summary>Makes known what a used runbook gives back.</summary>
     /// <param name="stepId">The id of the step that uses it.</param>
@@ -20,7 +21,7 @@ internal sealed class GivenBack(ReportProblem report)
     /// <param name="prefix">What the ids of its steps begin with from now on.</param>
     public void Add(string stepId, Runbook used, string prefix) =>
         _uses[stepId] = (
-            used.RunbookId,
+            used,
             used.Outputs.ToDictionary(o => o.Name, o => "steps." + prefix + InputTemplate.Names([o.Value]).Single()["steps.".Length..], StringComparer.Ordinal)
         );
 
@@ -45,9 +46,21 @@ internal sealed class GivenBack(ReportProblem report)
 
     private StepCommand Resolve(string path, StepCommand command) => command with { Argv = [.. command.Argv.Select(text => Resolve(path, text))] };
 
-    private string? Condition(string path, string? when) => when is null || StepCondition.Parse(when, out _, out _) is null ? when
-        : StepCondition.Rename(when, input => input, (id, output) =>
+    private string? Condition(string path, string? when)
+    {
+        if (when is null || StepCondition.Parse(when, out _, out _) is not { } condition)
+            return when;
+        if (condition.FindImpossiblePart(FindDomain) is { } impossible)
+            report(path + ".when", impossible, ImpossibleConditions.ErrorCode);
+        return StepCondition.Rename(when, input => input, (id, output) =>
             NameOf(path + ".when", $"steps.{id}.{output}").Split('.') is [_, var step, var name] ? (step, name) : (id, output));
+    }
+
+    private ValueDomain? FindDomain(string name) =>
+        name.Split('.') is ["steps", var id, var output] && _uses.TryGetValue(id, out var use)
+        && use.Runbook.Outputs.FirstOrDefault(o => o.Name == output) is { } returned
+            ? StepValueDomains.FindDomain(use.Runbook, InputTemplate.Names([returned.Value]).Single())
+            : null;
 
     private string NameOf(string path, string name)
     {
@@ -58,7 +71,7 @@ internal sealed class GivenBack(ReportProblem report)
         var near = NearMiss.Find(output, use.Names.Keys);
         report(
             path,
-            $"{use.RunbookId} gives back no {output}"
+            $"{use.Runbook.RunbookId} gives back no {output}"
                 + (use.Names.Count == 0 ? ": it has no outputs." : $", only {string.Join(", ", use.Names.Keys)}.")
                 + (near is null ? "" : $" Did you mean {near}?"),
             "output_unknown"

@@ -34,17 +34,22 @@ internal static class Redecided
     /// </summary>
     public static PolicyDecision? Closed(Session session, int number, DecisionContext context)
     {
-        if (context.Policy is not { HasRequirements: true } policy || session.Facts is not { } facts
-            || session.Steps.Any(s => s.Dispatched && !RequirementJudge.OnlyReads(policy, session.Plan, session.Plan.Steps[s.Number - 1])))
+        if (context.Policy is not { HasRequirements: true } policy || DescribeUnchangedRun(session, policy, context) is not { } change)
             return null;
-        var change = ChangeRequest.Of(facts, session.RequestedBy, session.RequestedByOwner, session.TicketId, context.Wall ?? context.Now) with
-        {
-            Origin = session.Origin,
-            HasOrigin = true,
-        };
-        return RequirementJudge.Closed(policy, session.Plan, session.Plan.Steps[number - 1], change) is not { } hit ? null
+        return FirstChangeCheck.FindClosedWindow(policy, session.Plan, session.Plan.Steps[number - 1], change) is not { } hit ? null
             : new PolicyDecision { Verdict = Verdict.Deny, Reason = $"{hit.Reason} Start the run again then.", Rules = [hit], Revision = policy.Revision };
     }
+
+    /// <summary>Returns the facts of a run that has not changed anything yet; null once it has, or when it has no recorded facts.</summary>
+    public static ChangeRequest? DescribeUnchangedRun(Session session, PolicyData policy, DecisionContext context) =>
+        session.Facts is not { } facts
+        || session.Steps.Any(s => s.Dispatched && FirstChangeCheck.IsChange(policy, session.Plan, session.Plan.Steps[s.Number - 1]))
+            ? null
+            : ChangeRequest.Of(facts, session.RequestedBy, session.RequestedByOwner, session.TicketId, context.Wall ?? context.Now) with
+            {
+                Origin = session.Origin,
+                HasOrigin = true,
+            };
 
     /// <summary>The denial of a step for which policy asks for more, now that it is known what earlier steps found.</summary>
     public static PolicyDecision Found(PolicyDecision fresh) =>

@@ -56,6 +56,9 @@ internal readonly record struct DecisionContext(SessionId Session, DateTimeOffse
     /// <summary>How it stands with the session's targets; null when they were not asked for.</summary>
     public TargetReply? Targets { get; init; }
 
+    /// <summary>The ticket's change record as it is now; null when it was not looked up for this decision.</summary>
+    public ChangeLookup? ChangeLookup { get; init; }
+
     /// <summary>Whether a second judge must see commands that become known during the run.</summary>
     public bool HasSecondJudge { get; init; }
 

@@ -33,7 +33,7 @@ internal static partial class SessionMachine
             return Skip(turn, number, $"an earlier step failed on {string.Join(", ", step.Wave!.Hosts.Take(3))}");
         if (step.Template is not { } template)
             return Readiness.Ready;
-        if (StepDataFold.Holds(session, template, out var problem) is not { } holds)
+        if (StepDataFold.Holds(session, template, turn.Budget, out var problem) is not { } holds)
             return Miss(turn, number, $"its condition cannot be decided: {problem}");
         if (!holds)
             return Skip(turn, number, $"its condition does not hold: {template.When}");

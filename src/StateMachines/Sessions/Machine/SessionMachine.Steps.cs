@@ -76,7 +76,7 @@ internal static partial class SessionMachine
             }
 
             if (!dueNow && session.Steps[next - 1].RetryAt > turn.Now) return;
-            if (!TargetsReady(turn, next)) return;
+            if (!CheckChangeRecord(turn, next) || !TargetsReady(turn, next)) return;
             Dispatch(turn, next);
             return;
         }

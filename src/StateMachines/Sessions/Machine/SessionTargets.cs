@@ -1,4 +1,5 @@
 using Cavra.Actors.Identity;
+using Cavra.Actors.StepConnectors;
 
 namespace Cavra.Actors.Sessions;
 
@@ -56,7 +57,8 @@ internal static class SessionTargets
     public static IEnumerable<string> ActedOnBy(PlannedStep step, StepProgress progress)
     {
         if (step.Targets.IsDefaultOrEmpty || progress.Outcome is null or StepOutcome.NotRun) return [];
-        if (step.Hosts.IsDefaultOrEmpty) return step.Targets;
+        // A playbook can delegate tasks to any host of its step, also to one whose turn has not come.
+        if (step.Hosts.IsDefaultOrEmpty || StepConnectorTable.Find(step.Connector ?? "") is { TakesAllHosts: true }) return step.Targets;
         var untouched = step.Hosts.Where(h => progress.Hosts.GetValueOrDefault(h.Name) is not { MayHaveActed: true })
             .Select(h => HostPrefix + h.Name).ToHashSet(StringComparer.Ordinal);
         return step.Targets.Where(target => !untouched.Contains(target));

@@ -1,3 +1,4 @@
+using Cavra.Actors.Expressions;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Sessions;
@@ -12,6 +13,9 @@ internal sealed class SessionTurn(Session session, DecisionContext decisionConte
     public DecisionContext DecisionContext { get; } = decisionContext;
     public DateTimeOffset Now => DecisionContext.Now;
     public SessionOptions Options => DecisionContext.Options;
+
+    /// <summary>The cost limit that all conditions evaluated in this decision share.</summary>
+    public EvaluationBudget Budget => field ??= new();
 
     /// <summary>Adds an event; stamps it, and where it moves state, says from where.</summary>
     public void Emit(SessionEvent happened, string? by = null)

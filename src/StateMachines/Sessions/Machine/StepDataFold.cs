@@ -1,3 +1,4 @@
+using Cavra.Actors.Expressions;
 using Cavra.Actors.Plans;
 using Cavra.Actors.StepData;
 using Cavra.Actors.Wire;
@@ -157,7 +158,7 @@ internal static class StepDataFold
     }
 
     /// <summary>Whether the step is to run; null with the reason when that cannot be said.</summary>
-    public static bool? Holds(Session session, StepTemplate template, out string? problem)
+    public static bool? Holds(Session session, StepTemplate template, EvaluationBudget budget, out string? problem)
     {
         problem = null;
         if (template.When is not { } when) return true;
@@ -167,7 +168,7 @@ internal static class StepDataFold
             .Plan.Steps.Where(s => s.StepId is not null)
             .ToDictionary(s => s.StepId!, s => (IReadOnlyDictionary<string, object>)Facts(session.Steps[s.Number - 1]), StringComparer.Ordinal);
         var known = inputs.Concat(found).ToDictionary(StringComparer.Ordinal);
-        var holds = StepCondition.Parse(when, out problem, out _)?.Holds(known, steps, out problem);
+        var holds = StepCondition.Parse(when, out problem, out _)?.Holds(known, steps, out problem, budget);
         problem = refused ?? problem;
         // A value that its input does not take decides nothing, also where the condition got by without it.
         return refused is not null && holds == true ? null : holds;

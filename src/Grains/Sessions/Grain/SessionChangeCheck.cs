@@ -1,0 +1,47 @@
+using Cavra.Actors.BreakGlass;
+using Cavra.Actors.ChangeRecords;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Registries;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Targets;
+
+namespace Cavra.Actors.Sessions;
+
+/// <summary>Reads the ticket's change record right before a run's first change, and gives it to the state machine.</summary>
+internal sealed class SessionChangeCheck(
+    SessionContext context, StoredSession stored, SessionTargetLocks targets, IChangeRecords? records, IRegistryDirectory<InventoryHost>? hosts)
+{
+    /// <summary>Whether the session waits for a lookup, or waited for one under a policy that has been replaced since.</summary>
+    public bool IsDue(Session session)
+    {
+        var now = stored.Now("system");
+        return SessionMachine.IsBetweenCommands(session, now.Now)
+            && (session.TargetsWaitSince is null || SessionMachine.NeedsChangeLookup(session, now));
+    }
+
+    /// <summary>Lets the session continue; true when that changed its state.</summary>
+    public async ValueTask<bool> ContinueAsync(Session session)
+    {
+        // The wait for targets can be long, so the record is read after it.
+        TargetReply? taken = null;
+        if (session.TargetsWaitSince is not null && (taken = await targets.Ask(session)) is not { Taken: true }) return false;
+        ChangeLookup? lookup = null;
+        var isNeeded = SessionMachine.NeedsChangeLookup(session, stored.Now("system"));
+        if (isNeeded && !await context.Attempt(async () => lookup = await LookUpAsync(session))) return false;
+        SessionInput input = taken is null ? new SessionInput.TimePassed(null) : new SessionInput.TargetsSeen();
+        if (await stored.Commit(await targets.Decide(input, stored.Now("system") with { Targets = taken, ChangeLookup = lookup }))) return true;
+        // The policy may have changed during the lookup, and no deadline wakes a session in this state.
+        context.RetryDue = true;
+        return false;
+    }
+
+    private async Task<ChangeLookup> LookUpAsync(Session session)
+    {
+        var (tenant, plan) = (session.Tenant, session.Plan);
+        var document = await context.Grains.GetGrain<IRunbookCatalog>(tenant.Value).Get(plan.RunbookId, plan.RunbookVersion);
+        var owner = document is null ? "" : CatalogEntry.Read(document, out _) is { } entry ? entry.Runbook.Owner ?? "" : null;
+        var glass = await context.Grains.GetGrain<IBreakGlass>(tenant.Value).ActiveFor(session.TicketId);
+        var record = records is null ? new ChangeAnswer(null, "no connector has `changes`") : await records.FindFreshAsync(session.TicketId);
+        return new(record, owner, hosts?.Of(tenant) ?? ImmutableDictionary<string, InventoryHost>.Empty, glass);
+    }
+}

@@ -1,0 +1,132 @@
+using System.Runtime.ExceptionServices;
+using Antlr4.Runtime;
+using Antlr4.Runtime.Tree;
+using Cel;
+using static Cel.Internal.CelParser;
+
+namespace Cavra.Actors.Expressions;
+
+/// <summary>A compiled expression that charges an <see cref="EvaluationBudget"/> and reuses results within it.</summary>
+/// <remarks>
+/// The CEL library has no cost limit, and its only hook is the lookup of a variable. Loops are therefore rewritten to use generated variables:
+/// a loop body becomes <c>meter ? (body) : false</c>, and each outermost loop becomes a program of its own. That way
+/// <c>run.hosts.exists(...)</c> runs once per request, even when the rest of the condition differs for each step.
+/// </remarks>
+internal sealed class CelProgram
+{
+    /// <summary>The value of a variable or dotted path that makes any expression that reads it undecidable.</summary>
+    public static readonly object Unavailable = new();
+
+    private readonly Dictionary<string, CelProgram> _loops = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, CelCost> _meters = new(StringComparer.Ordinal);
+    private readonly ImmutableArray<string[]> _paths;
+    private readonly CelProgramDelegate _program;
+    private readonly CelCost _cost;
+
+    private CelProgram(IParseTree root, string prefix)
+    {
+        _paths = [.. CelSyntax.ListPaths(root)];
+        var hasLoops = CelSyntax.ListNodes(root).Any(node => CelSyntax.GetLoop(node) is not null);
+        var tree = root is StartContext whole && !hasLoops ? whole : CelSyntax.Language.Parse(Rewrite(root, root, prefix));
+        _cost = new(tree, tree);
+        _program = CelSyntax.Language.Compile(tree);
+    }
+
+    /// <summary>Compiles a parsed expression.</summary>
+    public static CelProgram Compile(StartContext tree)
+    {
+        // A loop variable with a generated name would hide the meter.
+        var (text, prefix) = (tree.GetText(), "loop_");
+        while (text.Contains(prefix, StringComparison.Ordinal))
+            prefix += "_";
+        return new(tree, prefix);
+    }
+
+    /// <summary>Evaluates the expression. Throws a <see cref="CelException"/> when it cannot be evaluated or the budget is exceeded.</summary>
+    public object? Evaluate(Dictionary<string, object?> variables, EvaluationBudget budget)
+    {
+        Charge(budget, 1);
+        var call = new Call(this, [.. _paths.Select(path => CelCost.Resolve(variables, path))]);
+        if (!budget.Results.TryGetValue(call, out var result))
+            budget.Results[call] = result = Run(variables, budget);
+        result.Error?.Throw();
+        return result.Value;
+    }
+
+    private Result Run(Dictionary<string, object?> variables, EvaluationBudget budget)
+    {
+        try
+        {
+            Charge(budget, _cost.Calculate(variables));
+            return new(_program(new Scope(this, variables, budget)), null);
+        }
+        catch (Exception error) when (CelSyntax.IsEvaluationError(error))
+        {
+            return new(null, ExceptionDispatchInfo.Capture(error));
+        }
+    }
+
+    // Loops and logical operators swallow every other type of exception and carry on.
+    private static CelNoSuchFieldException CreateAbort(string message) => new(message);
+
+    private static void Charge(EvaluationBudget budget, long cost)
+    {
+        if (!budget.TryCharge(cost))
+            throw CreateAbort(EvaluationBudget.Problem);
+    }
+
+    private string Rewrite(IParseTree node, IParseTree root, string prefix)
+    {
+        if (node is ITerminalNode leaf)
+            return leaf.Symbol.Type == TokenConstants.EOF ? "" : leaf.Symbol.Text;
+        if (CelSyntax.GetLoop(node) is not var (variable, body))
+            return string.Join(' ', Enumerable.Range(0, node.ChildCount).Select(i => Rewrite(node.GetChild(i), root, prefix)));
+        var name = string.Create(CultureInfo.InvariantCulture, $"{prefix}{_loops.Count + _meters.Count}");
+        if (root is StartContext)
+        {
+            _loops[name] = new(node, prefix);
+            return name;
+        }
+
+        _meters[name] = new(body, root);
+        var loop = (MemberCallContext)node;
+        return $"{Rewrite(loop.member(), root, prefix)}.{loop.id.Text}({variable}, {name} ? ({Rewrite(body, root, prefix)}) : false)";
+    }
+
+    /// <summary>A program with the values that it reads. Lists and maps are compared by reference, so callers must not modify them.</summary>
+    internal sealed record Call(CelProgram Program, object?[] Values)
+    {
+        public bool Equals(Call? other) => other is not null && Program == other.Program && Values.SequenceEqual(other.Values);
+
+        public override int GetHashCode() => Values.Aggregate(Program.GetHashCode(), HashCode.Combine);
+    }
+
+    /// <summary>The value of a call, or why it has none.</summary>
+    internal readonly record struct Result(object? Value, ExceptionDispatchInfo? Error);
+
+    /// <summary>Resolves variables for the library, which calls only <c>TryGetValue</c>.</summary>
+    private sealed class Scope(CelProgram program, Dictionary<string, object?> variables, EvaluationBudget budget)
+        : Dictionary<string, object?>, IDictionary<string, object?>
+    {
+        private readonly Dictionary<string, long> _costs = program._meters.ToDictionary(m => m.Key, m => m.Value.Calculate(variables));
+
+        bool IDictionary<string, object?>.TryGetValue(string key, out object? value)
+        {
+            if (_costs.TryGetValue(key, out var cost))
+            {
+                Charge(budget, cost);
+                value = true;
+            }
+            else if (program._loops.TryGetValue(key, out var loop))
+            {
+                value = loop.Evaluate(variables, budget);
+            }
+            else if (!variables.TryGetValue(key, out value))
+            {
+                return false;
+            }
+
+            return value == Unavailable ? throw CreateAbort($"{key} is not available") : true;
+        }
+    }
+}

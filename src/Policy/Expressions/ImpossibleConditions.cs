@@ -1,0 +1,90 @@
+using Antlr4.Runtime;
+using Antlr4.Runtime.Tree;
+using static Cel.Internal.CelParser;
+
+namespace Cavra.Actors.Expressions;
+
+/// <summary>
+/// Finds the parts of a condition that can never be true: a comparison with a value that the name cannot have, and comparisons of one name that
+/// exclude each other. It reports only what is certain.
+/// </summary>
+internal sealed class ImpossibleConditions
+{
+    /// <summary>The code of the validation error.</summary>
+    public const string ErrorCode = "condition_never_true";
+
+    private readonly Dictionary<IParseTree, (ValueComparison Comparison, ValueDomain Domain)> _comparisons = [];
+    private readonly List<IParseTree> _nodes;
+
+    private ImpossibleConditions(IParseTree tree, Func<string, ValueDomain?> findDomain)
+    {
+        _nodes = [.. CelSyntax.ListNodes(tree)];
+        var variables = _nodes.Select(node => CelSyntax.GetLoop(node)?.Variable).ToHashSet(StringComparer.Ordinal);
+        foreach (var node in _nodes)
+        {
+            if (ValueComparison.Read(node) is not { } comparison || variables.Contains(comparison.Name.Split('.')[0]))
+                continue;
+            // Text functions can be decided only over a complete list of values.
+            if (findDomain(comparison.Name) is { } domain && (comparison.IsEquality || comparison.IsOrdering || !domain.Values.IsDefault))
+                _comparisons[node] = (comparison, domain);
+        }
+    }
+
+    /// <summary>Describes the first such part, with its position; null when there is none.</summary>
+    /// <param name="tree">The parsed condition.</param>
+    /// <param name="findDomain">Returns the values of a dotted path, or null when they are not known.</param>
+    public static string? FindProblem(IParseTree tree, Func<string, ValueDomain?> findDomain)
+    {
+        var search = new ImpossibleConditions(tree, findDomain);
+        if (search._comparisons.Count == 0)
+            return null;
+        // Innermost parts first. A negation counts only as the whole condition: `!(now.hour < 24)` is never true, but `a || !(...)` can be.
+        var parts = search._nodes.Where(node => search._comparisons.ContainsKey(node) || node is ConditionalAndContext { ChildCount: > 1 }).Reverse();
+        return search._nodes.Select(search.FindInvalidLiteral).Concat(parts.Append(CelSyntax.Unwrap(tree)).Select(search.FindContradiction))
+            .FirstOrDefault(problem => problem is not null);
+    }
+
+    private string? FindInvalidLiteral(IParseTree node)
+    {
+        if (!_comparisons.TryGetValue(node, out var found) || found.Comparison is { IsEquality: false, IsOrdering: false })
+            return null;
+        var (comparison, domain) = found;
+        var isValid = comparison.IsOrdering ? domain.IsValidBound ?? domain.Contains : domain.Contains;
+        foreach (var (value, column) in comparison.Literals.Where(literal => !isValid(literal.Value)))
+        {
+            var suggestion = domain.SuggestChoice(value) is { } choice ? $" Did you mean '{choice}'?" : "";
+            return $"{comparison.Name} is never {ValueDomain.FormatValue(value)}. It is {domain.Description}.{suggestion} (character {column})";
+        }
+
+        return null;
+    }
+
+    private string? FindContradiction(IParseTree part)
+    {
+        var byName = CelSyntax.ListNodes(part).Where(_comparisons.ContainsKey).Select(node => _comparisons[node])
+            .GroupBy(found => found.Comparison.Name, StringComparer.Ordinal);
+        foreach (var comparisons in byName)
+        {
+            var (name, domain) = (comparisons.Key, comparisons.First().Domain);
+            var samples = domain.ListSamples([.. comparisons.SelectMany(found => found.Comparison.Literals, (_, literal) => literal.Value)]);
+            if (samples.Any(value => Evaluate(part, name, value) != false))
+                continue;
+            var rule = (ParserRuleContext)part;
+            var text = rule.Start.InputStream.GetText(new(rule.Start.StartIndex, rule.Stop.StopIndex));
+            var hint = part is ConditionalAndContext ? " To accept either comparison, join them with ||." : "";
+            return $"`{text}` is never true: {name} is {domain.Description}.{hint} (character {rule.Start.StartIndex + 1})";
+        }
+
+        return null;
+    }
+
+    /// <summary>Evaluates a part when only one name is known; null when that does not decide it.</summary>
+    private bool? Evaluate(IParseTree part, string name, object value) => CelSyntax.Unwrap(part) switch
+    {
+        var node when _comparisons.TryGetValue(node, out var found) => found.Comparison.Name == name ? found.Comparison.Evaluate(value) : null,
+        ConditionalAndContext all => all.relation().Aggregate((bool?)true, (result, operand) => result & Evaluate(operand, name, value)),
+        ConditionalOrContext any => any.conditionalAnd().Aggregate((bool?)false, (result, operand) => result | Evaluate(operand, name, value)),
+        LogicalNotContext not => Evaluate(not.member(), name, value) ^ (not._ops.Count % 2 == 1),
+        _ => null,
+    };
+}

@@ -1,0 +1,87 @@
+using Antlr4.Runtime.Tree;
+using static Cel.Internal.CelParser;
+
+namespace Cavra.Actors.Expressions;
+
+/// <summary>A part of a condition that compares one name with literals, such as <c>now.hour >= 15</c>. The name is always on the left.</summary>
+/// <param name="Name">The dotted path.</param>
+/// <param name="Operator">A relational operator, <c>in</c>, or the name of a text function such as <c>startsWith</c>.</param>
+/// <param name="Literals">The literals with their columns. Numbers are <c>double</c>.</param>
+/// <param name="IsComplete">False for a list that also has computed items.</param>
+internal sealed record ValueComparison(string Name, string Operator, ImmutableArray<(object Value, int Column)> Literals, bool IsComplete = true)
+{
+    /// <summary>Whether it tests for equality rather than order or a pattern.</summary>
+    public bool IsEquality => Operator is "==" or "!=" or "in";
+
+    /// <summary>Whether it orders the name against a bound.</summary>
+    public bool IsOrdering => Operator is "<" or "<=" or ">" or ">=";
+
+    /// <summary>Reads a comparison; null for any other node.</summary>
+    public static ValueComparison? Read(IParseTree node) => node switch
+    {
+        RelationContext { op.Text: "in" } relation => CelSyntax.Unwrap(relation.relation(1)) is CreateListContext { elems._elems: { } items }
+            ? Create(relation.relation(0), "in", [.. items])
+            : null,
+        RelationContext { op.Text: { } sign } relation =>
+            Create(relation.relation(0), sign, [relation.relation(1)]) ?? Create(relation.relation(1), Reverse(sign), [relation.relation(0)]),
+        MemberCallContext { id.Text: "startsWith" or "endsWith" or "contains" or "matches", args._e: [var text] } call =>
+            Create(call.member(), call.id.Text, [text]),
+        _ => null,
+    };
+
+    /// <summary>Evaluates it for one value of the name; null when that does not decide it.</summary>
+    public bool? Evaluate(object value)
+    {
+        if (IsEquality)
+        {
+            var isListed = Literals.Any(literal => literal.Value.Equals(value));
+            return isListed || IsComplete ? isListed == (Operator != "!=") : null;
+        }
+
+        return (value, Literals[0].Value) switch
+        {
+            (double left, double right) when IsOrdering => IsOrdered(left.CompareTo(right)),
+            (string left, string right) => IsOrdering ? IsOrdered(string.CompareOrdinal(left, right)) : MatchText(left, right),
+            _ => null,
+        };
+    }
+
+    private bool IsOrdered(int order) => Operator switch { "<" => order < 0, "<=" => order <= 0, ">" => order > 0, _ => order >= 0 };
+
+    private bool? MatchText(string text, string part)
+    {
+        try
+        {
+            return Operator switch
+            {
+                "startsWith" => text.StartsWith(part, StringComparison.Ordinal),
+                "endsWith" => text.EndsWith(part, StringComparison.Ordinal),
+                "contains" => text.Contains(part, StringComparison.Ordinal),
+                _ => CelSyntax.MatchPattern(text, part),
+            };
+        }
+        catch (Exception error) when (CelSyntax.IsEvaluationError(error))
+        {
+            return null;
+        }
+    }
+
+    private static ValueComparison? Create(IParseTree name, string sign, IParseTree[] operands)
+    {
+        if (CelSyntax.GetPath(name) is not { } path)
+            return null;
+        var literals = ImmutableArray.CreateBuilder<(object, int)>();
+        foreach (var operand in operands)
+        {
+            if (CelSyntax.GetLiteral(operand) is { } value)
+            {
+                var normalized = value is long or ulong ? Convert.ToDouble(value, CultureInfo.InvariantCulture) : value;
+                literals.Add((normalized, CelSyntax.ListTokens(operand).First().StartIndex + 1));
+            }
+        }
+
+        return literals.Count == 0 ? null : new(string.Join('.', path), sign, literals.ToImmutable(), literals.Count == operands.Length);
+    }
+
+    private static string Reverse(string sign) => sign switch { "<" => ">", "<=" => ">=", ">" => "<", ">=" => "<=", _ => sign };
+}

@@ -1,0 +1,44 @@
+using Cavra.Actors.Expressions;
+using Cavra.Actors.Plans;
+using Cavra.Actors.Policy.Requirements;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Policy.Emergencies;
+
+/// <summary>Decides which steps of a plan the condition of one emergency rule covers.</summary>
+internal sealed class EmergencyScope(Emergency rule, PolicyData data, SessionPlan plan, ChangeRequest change, EvaluationBudget budget)
+{
+    private readonly ChangeFacts _facts = new(plan, change, rule.When.Labels.ToHashSet(StringComparer.Ordinal));
+    private readonly Dictionary<string, object?> _now = ChangeFacts.Time(change.At, TimeZoneInfo.Utc);
+
+    /// <summary>Whether the condition holds for a step. A condition that cannot be decided grants nothing.</summary>
+    /// <param name="changes">Whether the step may change something.</param>
+    public bool Covers(PlannedStep step, bool changes)
+    {
+        var isOnHosts = IsOnHosts(step, changes);
+        return _facts.ListViews(step, reads: !changes && RequirementJudge.OnlyReads(data, plan, step)).TrueForAll(facts =>
+        {
+            facts["now"] = _now;
+            // Otherwise `hosts.all(...)` would hold for every step without hosts.
+            if (!isOnHosts)
+                ChangeFacts.HideHosts(facts);
+            return rule.When.Holds(facts, budget, out var problem) && problem is null;
+        });
+    }
+
+    /// <summary>
+    /// Whether a step acts on its hosts. A group's step without hosts of its own does so only if it connects to nothing else: a group around a
+    /// statement for another team's database must not bring that statement under the rule.
+    /// </summary>
+    /// <param name="changes">Whether the step may change something.</param>
+    public bool IsOnHosts(PlannedStep step, bool changes)
+    {
+        if (!step.Hosts.IsDefaultOrEmpty)
+            return true;
+        var addresses = AffectedHosts.ListForStep(plan, step).SelectMany(name => new[] { name, change.Inventory.GetValueOrDefault(name)?.Address })
+            .ToHashSet(StringComparer.OrdinalIgnoreCase);
+        return addresses.Count > 0 && (step.Network.IsDefaultOrEmpty ? !changes : step.Network.All(entry => addresses.Contains(GetHost(entry))));
+    }
+
+    private static string GetHost(string entry) => (entry.LastIndexOf(':') is var port and > 0 ? entry[..port] : entry).Trim('[', ']');
+}

@@ -1,0 +1,33 @@
+using System.Collections.Concurrent;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Runbooks;
+
+namespace Cavra.Actors.Silo.Runbooks;
+
+/// <summary>Gives each plan evaluation a thread of its own. On the thread pool, a few large plans would delay every grain and request.</summary>
+internal sealed class PlanThreads : IPlanThreads
+{
+    // Bounds the memory of concurrent large plans. Other tenants have their own threads.
+    internal const int MaxThreadsPerTenant = 8;
+
+    // Shorter than the response timeout of a grain call, so that no work starts for a caller that has given up.
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(20);
+
+    private readonly ConcurrentDictionary<TenantId, SemaphoreSlim> _free = new();
+
+    /// <inheritdoc/>
+    public async Task<T> RunAsync<T>(TenantId tenant, Func<T> work)
+    {
+        var free = _free.GetOrAdd(tenant, static _ => new(MaxThreadsPerTenant));
+        if (!await free.WaitAsync(MaxWait))
+            throw new TimeoutException($"Tenant {tenant} is already evaluating {MaxThreadsPerTenant} plans. Try again.");
+        try
+        {
+            return await Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        }
+        finally
+        {
+            free.Release();
+        }
+    }
+}

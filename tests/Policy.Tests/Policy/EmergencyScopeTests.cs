@@ -1,0 +1,90 @@
+using Cavra.Actors.Plans;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Policy;
+
+/// <summary>An emergency rule grants only what its condition covers.</summary>
+public sealed class EmergencyScopeTests
+{
+    private const string OwnHosts = "hosts.all(h, h.team == 'payments')";
+    private const string Change = "command: [touch, /tmp/x], rollback: {command: [rm, /tmp/x]}";
+
+    [Theory]
+    [InlineData(OwnHosts)]
+    [InlineData("!hosts.exists(h, h.team != 'payments')")]
+    [InlineData("hosts.filter(h, h.team != 'payments').size() == 0")]
+    [InlineData("size(hosts) <= 3")]
+    [InlineData("run.hosts.all(h, h.team == 'payments')")]
+    [InlineData("run['hosts'].all(h, h.team == 'payments')")]
+    public void RuleAboutHosts_ChangeWithoutHosts_IsRefused(string when)
+    {
+        var own = $"- {{name: Own, hosts: pay-1, {Change}}}\n";
+        Compile(when, own).Problems.ShouldBeEmpty();
+
+        var refused = Compile(when, own + $"- {CreateSqlStep("hr-db.example")}").Problems.ShouldHaveSingleItem();
+
+        refused.Code.ShouldBe("emergency_refused");
+        refused.Detail.ShouldStartWith("Step 2 (Delete)");
+    }
+
+    [Theory]
+    [InlineData("ticket.startsWith('CHG')")]
+    [InlineData("step.connector == 'sql' || " + OwnHosts)]
+    public void RuleThatHoldsWithoutHosts_CoversAStepWithoutHosts(string when)
+    {
+        var compiled = Compile(when, $"- {CreateSqlStep("hr-db.example")}");
+
+        compiled.Problems.ShouldBeEmpty();
+        compiled.Plan!.Gates.ShouldHaveSingleItem().Automatic.ShouldBeTrue();
+    }
+
+    [Theory]
+    [InlineData("hosts: pay-2, command: [df]", true)]
+    [InlineData("hosts: web-1, command: [df]", false)]
+    [InlineData("hosts: 'pay-2, web-1', command: [df]", false)]
+    [InlineData("command: [df]", false)]
+    public void Read_KeepsItsApprovalUnlessTheRuleCoversIt(string fields, bool isCovered)
+    {
+        var gates = Compile(OwnHosts, $"- {{name: Read, {fields}}}\n- {{name: Own, hosts: pay-1, {Change}}}").Plan!.Gates;
+
+        gates.Select(g => (g.Automatic, g.Quorum)).ShouldBe([(isCovered, "2 of approver"), (true, "2 of approver")]);
+    }
+
+    [Theory]
+    [InlineData(ValidationMode.PerPhase, false)]
+    [InlineData(null, true)]
+    public void GateSharedWithAReadOutsideTheRule_StaysClosed(ValidationMode? mode, bool once)
+    {
+        var request = CreateRequest(OwnHosts, $"- {{name: Own, hosts: pay-1, {Change}}}\n- {{name: Read, hosts: web-1, command: [df]}}");
+
+        var gates = FleetPlans.Compile(request with { Mode = mode, ApproveOnce = once }, "down").Plan!.Gates;
+
+        gates.Single(g => g.StepNumbers.Contains(2)).Automatic.ShouldBeFalse();
+    }
+
+    [Theory]
+    [InlineData("team=payments", "{{host.address}}", null)]
+    [InlineData("pay-1", "{{host.address}}", null)]
+    [InlineData("team=web", "{{host.address}}", "none that you may do alone")]
+    [InlineData("team=payments", "hr-db.example", "covers only steps that act on those hosts")]
+    [InlineData("all", "{{host.address}}", "It changes 4 hosts")]
+    public void Group_IsCoveredOnlyWhenItActsOnTheRulesHosts(string hosts, string address, string? problem)
+    {
+        var compiled = Compile(OwnHosts, $"- {{name: Each, hosts: '{hosts}', steps: [{CreateSqlStep(address)}]}}");
+
+        if (problem is null) compiled.Problems.ShouldBeEmpty();
+        else compiled.Problems.ShouldHaveSingleItem().Detail.ShouldContain(problem);
+        compiled.Plan!.Gates.ShouldAllBe(g => g.Automatic == (problem == null));
+    }
+
+    private static string CreateSqlStep(string address) =>
+        $"{{name: Delete, connector: sql, command: ['postgresql://app@{address}/app', 'DELETE FROM people WHERE id = 1'], "
+        + $"rollback: {{command: ['postgresql://app@{address}/app', 'SELECT 1']}}}}";
+
+    private static CompileRequest CreateRequest(string when, string steps) => FleetPlans.CreateRequest(
+        "requirements: [{id: always, when: 'true', reads: true, approval: 2 of approver}]\n"
+            + $"emergencies: [{{id: payments, on_call: payments, when: \"{when}\", hosts: 3}}]",
+        steps);
+
+    private static CompiledPlan Compile(string when, string steps) => FleetPlans.Compile(CreateRequest(when, steps), "the shop is down");
+}

@@ -1,0 +1,59 @@
+using Cavra.Actors.ChangeRecords;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Identity;
+using Cavra.Actors.OnCall;
+using Cavra.Actors.Plans;
+using Cavra.Actors.Policy.Requirements;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Policy;
+
+/// <summary>Plans runbooks in dev on an inventory of two teams, for a requester who is on call for payments.</summary>
+internal static class FleetPlans
+{
+    public static readonly DateTimeOffset Now = new(2026, 12, 18, 12, 0, 0, TimeSpan.Zero);
+
+    /// <summary>Returns a policy file whose first added line is line 6.</summary>
+    public static string CreatePolicyText(string sections) =>
+        $"version: 1\ntrusted_folders: [/bin]\nshell_builtins: [echo]\nallow: []\nrules: []\n{sections}";
+
+    public static CompileRequest CreateRequest(string sections, string steps, int hostsPerTeam = 2, string head = "")
+    {
+        var runbook = RunbookSamples.Load($"runbook_id: rb-test\ntitle: Test\nenvironments: [dev]\n{head}\nsteps:\n{steps}");
+        var hosts = Enumerable.Range(1, hostsPerTeam).SelectMany(i => new[] { CreateHost($"pay-{i}", "payments"), CreateHost($"web-{i}", "web") });
+        return new()
+        {
+            Runbook = runbook,
+            Version = 1,
+            RunbookDigest = RunbookCanonical.Digest(runbook),
+            Profile = EnvironmentProfile.DevFlex,
+            Policy = PolicyData.Load(CreatePolicyText(sections), out var problems) ?? throw new InvalidOperationException(problems[0].Message),
+            Hosts = hosts.ToImmutableDictionary(host => host.Name),
+        };
+    }
+
+    public static ChangeRequest CreateChange(CompileRequest request, SessionPlan plan, ChangeAnswer? record = null)
+    {
+        var actor = new Actor { Subject = "ann", Tenant = new TenantId("t"), Roles = ["operator", OnCallRole.Of("payments")] };
+        return ChangeRequest.Of(actor, "CHG1", Now, request, plan) with { Record = record };
+    }
+
+    public static CompiledPlan Compile(CompileRequest request, string? emergency = null, ChangeAnswer? record = null)
+    {
+        var plain = PlanCompiler.Compile(request);
+        plain.Problems.ShouldBeEmpty();
+        return PlanRequirements.Apply(request, plain, CreateChange(request, plain.Plan!, record), emergency);
+    }
+
+    private static InventoryHost CreateHost(string name, string team) => new()
+    {
+        Name = name,
+        Address = name + ".example",
+        User = "deploy",
+        KeyCredential = "cred-key",
+        HostKeys = ["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFaKLdoaiNd5hlGNmr9VX3c0E2bTyOJZp5y0XIqfQz9a"],
+        Environment = TargetEnvironment.Dev,
+        Labels = ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal).Add("team", team),
+    };
+}

@@ -1,0 +1,72 @@
+using Cavra.Actors.ChangeRecords;
+using Cavra.Actors.Plans;
+
+namespace Cavra.Actors.Policy;
+
+/// <summary>Requirements see every host that a step can affect.</summary>
+public sealed class RequirementHostsTests
+{
+    private const string OnPayments = "hosts.exists(h, h.team == 'payments')";
+
+    [Theory]
+    [InlineData("connector: sql, command: ['postgresql://app@{{host.address}}/app', 'UPDATE carts SET open = false WHERE id > 0']")]
+    [InlineData("connector: http, command: [POST, 'http://{{host.address}}/drain']")]
+    [InlineData("connector: http, command: [POST, 'http://balancer.example/drain']")]
+    [InlineData("connector: command, command: [touch, '{{host.name}}']")]
+    [InlineData("hosts: web-2, command: [touch, '/tmp/{{host.name}}']")]
+    public void StepOfAGroup_CountsTheGroupsHosts(string fields)
+    {
+        foreach (var when in new[] { OnPayments, "run." + OnPayments })
+        {
+            Compile(when, CreateGroup("team=payments", fields)).Problems.ShouldContain(p => p.Code == "policy_denied", when);
+            Compile(when, CreateGroup("pay-1", fields)).Problems.ShouldContain(p => p.Code == "policy_denied", when);
+            Compile(when, CreateGroup("team=web", fields)).Problems.ShouldBeEmpty(when);
+        }
+    }
+
+    [Fact]
+    public void GroupOverTwoTeams_OnlyTheStepForTheProtectedHostIsDenied()
+    {
+        var compiled = Compile(OnPayments, CreateGroup("pay-1, web-1", "connector: http, command: [POST, 'http://{{host.address}}/drain']"));
+
+        compiled.Plan!.Steps.Select(s => s.Decision.Verdict == Verdict.Deny).ShouldBe([true, false]);
+        compiled.Hosts.SelectMany(h => h.Names).ShouldBe(["pay-1", "web-1"]);
+    }
+
+    [Fact]
+    public void StepOfAGroupOnItsOwnHosts_StillMeetsAConditionAboutAllItsHosts() =>
+        Compile("hosts.all(h, h.team == 'web')", CreateGroup("pay-1", "hosts: web-2, command: [touch, /tmp/x]")).Problems.ShouldNotBeEmpty();
+
+    [Fact]
+    public void Playbook_CountsAndLocksEveryHostThatItCanDelegateTo()
+    {
+        var request = FleetPlans.CreateRequest(
+            $"requirements: [{{id: freeze, when: \"{OnPayments}\", deny: Frozen}}]",
+            "- {name: Play, connector: ansible, folder: site, hosts: 'web-1, pay-1', rollout: {at_once: 1}, command: [site.yml]}");
+
+        var step = FleetPlans.Compile(request).Plan!.Steps.ShouldHaveSingleItem();
+
+        step.Decision.Verdict.ShouldBe(Verdict.Deny);
+        step.Targets.ShouldBe(["host:pay-1", "host:web-1"], ignoreOrder: true);
+    }
+
+    [Theory]
+    [InlineData("pay-1", true)]
+    [InlineData("web-1", false)]
+    public void ChangeRecordCannotBeRead_ConditionInsideALoopFailsClosed(string host, bool isDenied)
+    {
+        var request = FleetPlans.CreateRequest(
+            "requirements: [{id: change, when: \"hosts.exists(h, h.team == 'payments' && !change.approved)\", deny: Needs a change}]",
+            $"- {{name: Work, hosts: {host}, command: [touch, /tmp/x]}}");
+
+        var problems = FleetPlans.Compile(request, record: new ChangeAnswer(null, "snow cannot be reached")).Problems;
+
+        if (isDenied) problems.ShouldHaveSingleItem().Detail.ShouldContain("counts as met: snow cannot be reached");
+        else problems.ShouldBeEmpty();
+    }
+
+    private static string CreateGroup(string hosts, string fields) => $"- {{name: Each, hosts: '{hosts}', steps: [{{name: Work, {fields}}}]}}";
+
+    private static CompiledPlan Compile(string when, string steps) =>
+        FleetPlans.Compile(FleetPlans.CreateRequest($"requirements: [{{id: freeze, when: \"{when}\", deny: Frozen}}]", steps));
+}
