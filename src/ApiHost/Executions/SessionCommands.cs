@@ -22,7 +22,7 @@ internal sealed class SessionCommands(IGrainFactory grains, OwnSession own, Idem
         Actor = actor,
         StepNumber = body.Integer("step_number", "Any step of the gate", int.MinValue, int.MaxValue, required: true) ?? 0,
         Approved = body.Flag("approved", "For or against", required: true) ?? false,
-        Notes = body.Text("notes", "Why", MaxReason),
+        Notes = body.MaskedText("notes", "Why", MaxReason),
         ApproverRole = body.Name("approver_role", "The role in which the vote counts; must be held", MaxName),
         ApprovalId = body.Name("approval_id", "The task that was seen", MaxName) is { } id ? new ApprovalId(id) : null,
         Digest = body.Name("digest", "The digest that was seen", MaxName),
@@ -40,8 +40,8 @@ internal sealed class SessionCommands(IGrainFactory grains, OwnSession own, Idem
         QuestionId = body.Integer("question_id", "The run's question_id; the answer is refused if another question is open", 1, int.MaxValue),
         Answer = body.Text("answer", "One of its answers; may be absent where there is only one", 100),
         Values = Values(body),
-        CouldNot = body.Text("could_not", "Why it could not be done", MaxReason),
-        Notes = body.Text("notes", "What else there is to say", MaxReason),
+        CouldNot = body.MaskedText("could_not", "Why it could not be done", MaxReason),
+        Notes = body.MaskedText("notes", "What else there is to say", MaxReason),
     };
 
     /// <summary>Reads the body of <c>POST .../pause</c>.</summary>
@@ -137,5 +137,5 @@ internal sealed class SessionCommands(IGrainFactory grains, OwnSession own, Idem
         return values.ToImmutable();
     }
 
-    private static string Reason(JsonBody body) => body.Text("reason", "Why", MaxReason, required: true) ?? "";
+    private static string Reason(JsonBody body) => body.MaskedText("reason", "Why", MaxReason, required: true) ?? "";
 }

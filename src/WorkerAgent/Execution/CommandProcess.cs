@@ -126,7 +126,7 @@ internal sealed partial class CommandProcess(ISandboxLauncher launcher, TargetRe
         var before = isOwn ? StepFolder.Large(step.WorkFolder, LargeBytes) : [];
         var running = new RunningCommand(step, process, launch, host, connector, call) { Since = connecting, Lines = lines };
         var end = await Released(running, pump, cancellationToken);
-        if (step.Keeper is { } keeper && end.Outcome == StepOutcome.Succeeded)
+        if (step.Keeper is { } keeper)
             end = await Keep(keeper, step, host, end, pump, cancellationToken);
         if (isOwn)
             await SayLeft(step, before, pump);

@@ -52,6 +52,18 @@ public sealed class KeptFileTests(SandboxFixture sandbox) : IClassFixture<Sandbo
         _orchestrator.Kept.ShouldBeEmpty();
     }
 
+    [Theory]
+    [InlineData("exit 3", StepReason.ExitCode)]
+    [InlineData("exec tail -f /dev/null", StepReason.Timeout)]
+    public async Task FailedStep_KeepsTheFilesThatItLeft_AndItsReason(string script, StepReason reason)
+    {
+        var (end, said) = await Run($"echo x >a.log; {script}", ["a.log", "dump.gz"], timeoutSeconds: reason == StepReason.Timeout ? 3 : 60);
+
+        (end.Outcome, end.Reason).ShouldBe((StepOutcome.Failed, reason));
+        Stored(end.KeptFiles.ShouldHaveSingleItem()).ShouldBe("x\n");
+        said.Text("status").ShouldContain("keep: no file matches 'dump.gz'");
+    }
+
     [Fact]
     public async Task PatternWithoutAMatch_IsReported()
     {
@@ -128,7 +140,8 @@ public sealed class KeptFileTests(SandboxFixture sandbox) : IClassFixture<Sandbo
     private FileKeeper Keeper(ImmutableArray<string> keep) =>
         new(new InMemoryServer(_orchestrator), new SessionId(1), keep, Path.Combine(sandbox.NewWorkFolder() + "-kept", "files"), TimeProvider.System);
 
-    private async Task<(StepEnd End, RecordingObserver Said)> Run(string script, ImmutableArray<string> keep, string? later = null)
+    private async Task<(StepEnd End, RecordingObserver Said)> Run(
+        string script, ImmutableArray<string> keep, string? later = null, int timeoutSeconds = 60)
     {
         var observer = new RecordingObserver();
         using var redactor = new Redactor(RedactionRules.BuiltIn);
@@ -139,7 +152,7 @@ public sealed class KeptFileTests(SandboxFixture sandbox) : IClassFixture<Sandbo
             Planned = Planned(script),
             Profile = SandboxProfile.Find("dev-flex")!,
             WorkFolder = sandbox.NewWorkFolder(),
-            Timeout = TimeSpan.FromMinutes(1),
+            Timeout = TimeSpan.FromSeconds(timeoutSeconds),
             Redactor = redactor,
             Keeper = keep.IsEmpty ? null : Keeper(keep),
             Later = later is null ? [] : [Planned(later)],

@@ -115,6 +115,7 @@ internal static partial class SessionMachine
             verdict.Reason is { } reason
                 ? new StepFailed
                 {
+                    KeptFiles = frame.KeptFiles.IsDefaultOrEmpty ? default : frame.KeptFiles,
                     Step = number,
                     ExitCode = frame.ExitCode,
                     ExecutionMs = frame.ExecutionMs,
