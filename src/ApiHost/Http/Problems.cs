@@ -91,6 +91,7 @@ internal static class Problems
         ["validation_mode_not_allowed"] = (422, "The validation mode is not allowed"),
         ["inputs_invalid"] = (422, "The inputs do not fit the runbook"),
         ["condition_too_costly"] = (422, "A condition exceeds the cost limit"),
+        ["secret_in_command"] = (422, "The command contains a secret"),
         ["emergency_refused"] = (422, "You may not make this change alone"),
         ["quorum_unsatisfiable"] = (422, "Nobody could give the approvals"),
         ["policy_denied"] = (422, "Policy refuses it"),
