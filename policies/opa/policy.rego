@@ -252,7 +252,19 @@ shell_fits(_, command) if command.origin == "step_shell"
 # What counts as reading is found beforehand, and so are subcommands. Such a command may ask only hosts that the step lists.
 reads_fit(entry, _) if not entry.reads
 
-reads_fit(_, command) if command.reads
+reads_fit(_, command) if {
+	command.reads
+	not command.undeclared_kubeconfig
+}
+
+# A kubeconfig can name a program to run. An undeclared one is admitted only where the program may do more than read anyway.
+reads_fit(_, command) if {
+	command.reads
+	some other in data.cavra.rules.allow
+	not other.reads
+	profile_fits(other)
+	command.program in other.programs
+}
 
 hosts_fit(entry, _) if {
 	not entry.reads

@@ -12,6 +12,7 @@ namespace Cavra.Actors.Commands;
 internal sealed class CommandAnalyzer(bool isOnHosts)
 {
     private const int MaxDepth = 12;
+    private const int MaxVariants = 256;
 
     private static readonly HashSet<string> Shells = new(StringComparer.Ordinal)
     {
@@ -33,11 +34,14 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
     {
         "PATH", "ENV", "BASH_ENV", "SHELLOPTS", "BASHOPTS", "PS4", "PROMPT_COMMAND", "PYTHONPATH", "PYTHONSTARTUP", "PERL5LIB", "PERL5OPT", "RUBYOPT",
         "NODE_OPTIONS", "GCONV_PATH", "PSQL_PAGER", "PAGER", "PSQLRC", "OPENSSL_CONF", "OPENSSL_ENGINES", "OPENSSL_MODULES",
+        "BASH_CMDS", "BASH_ALIASES",
     };
 
     private readonly List<FoundCommand> _commands = [];
     private readonly List<(string Kind, string Detail)> _opaque = [];
     private readonly HashSet<string> _functions = new(StringComparer.Ordinal);
+    private readonly List<FoundCommand> _variants = [];
+    private int _triedVariants;
     private int _depth;
     private string? _account;
 
@@ -64,7 +68,10 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
             AddStepScript(command.Argv[0]);
         else
             AddCommand([.. command.Argv.Select(a => new ShellWord(a))], CommandOrigin.Argv);
-        return new CommandFacts(_commands, _opaque, _functions);
+        _functions.ExceptWith(_commands.Where(c => !c.IsFunction).Select(c => c.Path));
+        foreach (var name in _commands.Where(c => c.Program == "unset" && c.Arguments is not [{ Text: "-v" }, ..]).SelectMany(c => c.Arguments))
+            _functions.RemoveWhere(function => name.Dynamic ? !name.Text.Contains('[', StringComparison.Ordinal) : name.Text == function);
+        return new CommandFacts([.. _commands, .. _variants], _opaque, _functions);
     }
 
     /// <summary>A script for another interpreter than a shell is code that only that one can read, like <c>python3 -c</c>.</summary>
@@ -81,15 +88,15 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
         AddScript(script, ShellScript.IsBash(interpreter?.Program));
     }
 
-    private void AddScript(string script, bool isBash = false)
+    private void AddScript(string script, bool isBash = false, ImmutableHashSet<string>? inherited = null)
     {
         var parsed = ShellScript.Parse(script, isBash);
+        CheckVariables(parsed.Assigned.Select(a => a.Name));
         _functions.UnionWith(parsed.Functions);
         if (parsed.Error is not null)
             Hide(OpaqueKinds.Unreadable, parsed.Error);
         foreach (var command in parsed.Commands)
         {
-            CheckVariables(command.Assignments);
             foreach (var target in command.Writes)
                 _commands.Add(new FoundCommand
                 {
@@ -100,12 +107,38 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
                     Subcommand = new Subcommand(null, []),
                     As = _account,
                 });
-            if (command.Words.Count > 0 && command.Words[0].Text is not (ShellScript.Test or ShellScript.Arithmetic))
-                AddCommand(command.Words, CommandOrigin.Script);
+            if (command.Words.Count == 0 || command.Words[0].Text is ShellScript.Test or ShellScript.Arithmetic)
+                continue;
+            var first = _commands.Count;
+            AddCommand(command.Words, CommandOrigin.Script, inherited?.Union(command.Scope.Defined) ?? command.Scope.Defined);
+            foreach (var found in _commands.Skip(first).Where(c => c.Reads && parsed.Assigned.Count > 0))
+                AddVariants(found, parsed);
         }
     }
 
-    private void AddCommand(IReadOnlyList<ShellWord> words, CommandOrigin origin)
+    /// <summary>
+    /// Adds the forms of a reading command in which a variable holds a constant that makes it do more, as in
+    /// <c>action=-delete; find . "$action"</c>. Rules and the allow-list then judge it as if it were written out.
+    /// </summary>
+    private void AddVariants(FoundCommand command, ParsedScript script)
+    {
+        foreach (var (index, word) in command.Arguments.Index().Where(a => a.Item.Variable is not null))
+        {
+            foreach (var (name, value) in script.Assigned.Where(a => a.Name == word.Variable && !a.Value.Dynamic))
+            {
+                if (++_triedVariants > MaxVariants)
+                    return;
+                var text = value.Text.StartsWith(name + "=", StringComparison.Ordinal) ? value.Text[(name.Length + 1)..] : value.Text;
+                List<ShellWord> arguments = [.. command.Arguments];
+                arguments[index] = new ShellWord(text);
+                if (!word.Splits && !ReadingCommands.OnlyReads(command.Program, arguments, out _))
+                    _variants.Add(command with { Arguments = arguments, Reads = false, Subcommand = Subcommand.Of(command.Program, arguments) });
+            }
+        }
+    }
+
+    /// <param name="functions">The functions that the command can call. A wrapper such as <c>env</c> or <c>command</c> calls none.</param>
+    private void AddCommand(IReadOnlyList<ShellWord> words, CommandOrigin origin, ImmutableHashSet<string>? functions = null)
     {
         if (words.Count == 0)
             return;
@@ -123,14 +156,14 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
         }
         else
         {
-            Add(program.Text, [.. words.Skip(1)], origin);
-            AddInner(InnerCommands.NameOf(program.Text), [.. words.Skip(1)], origin);
+            Add(program.Text, [.. words.Skip(1)], origin, functions?.Contains(program.Text) == true);
+            AddInner(InnerCommands.NameOf(program.Text), [.. words.Skip(1)], origin, functions);
         }
 
         _depth--;
     }
 
-    private void Add(string path, IReadOnlyList<ShellWord> arguments, CommandOrigin origin)
+    private void Add(string path, IReadOnlyList<ShellWord> arguments, CommandOrigin origin, bool isFunction = false)
     {
         if (path.Length == 0 || path.Any(c => c is <= ' ' or > '~'))
             Hide(OpaqueKinds.LookAlike, "the program's name holds blanks, control characters or letters outside ASCII");
@@ -145,6 +178,7 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
             Path = path,
             Arguments = arguments,
             Origin = origin,
+            IsFunction = isFunction,
             Sql = sql,
             Reads = ReadingCommands.OnlyReads(program, arguments, out var hosts),
             Hosts = program == "curl" && hosts.Count == 0 ? [.. subcommand.Operands.Select(o => o.Text)] : hosts,
@@ -154,7 +188,7 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
         });
     }
 
-    private void AddInner(string program, IReadOnlyList<ShellWord> arguments, CommandOrigin origin)
+    private void AddInner(string program, IReadOnlyList<ShellWord> arguments, CommandOrigin origin, ImmutableHashSet<string>? functions)
     {
         if (Shells.Contains(program))
             AddShell(arguments, origin, ShellScript.IsBash(program));
@@ -168,14 +202,23 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
         else if (program is "eval" or "." or "source" or "alias" or "fc")
             Hide(OpaqueKinds.HiddenScript, $"{program} runs text that policy cannot read");
         else if (program is "export" or "readonly" or "declare" or "typeset" or "local")
-            CheckVariables(arguments.Select(a => a.Text.Split('=')[0]));
+            CheckVariables(arguments.Select(a => a.Text.Split('=', '[', '+')[0]));
+        else if (program == "read" || (program == "printf" && HasOption(arguments.Take(1), 'v')))
+            CheckVariables(arguments.Select(a => a.Text.Split('[')[0]));
+        else if (program == "hash" && HasOption(arguments, 'p'))
+            Hide(OpaqueKinds.Environment, "hash -p changes which program a name starts");
+        else if ((program == "jobs" && HasOption(arguments, 'x')) || (program is "mapfile" or "readarray" && HasOption(arguments, 'C')))
+            Hide(OpaqueKinds.HiddenScript, $"{program} runs a command that policy cannot read");
         else if (program == "trap" && arguments.Count > 1)
-            AddText(arguments[0]);
+            AddText(arguments[0], inherited: functions);
         else if (isOnHosts && BecomeWords.IsBecome(program) && BecomeWords.Of(program, arguments) is { } become)
             AddBecome(become, arguments, origin);
         else if (Wrapper.Find(program) is { } wrapper)
             AddWrapped(program, wrapper, arguments, origin);
     }
+
+    private static bool HasOption(IEnumerable<ShellWord> arguments, char letter) =>
+        arguments.Any(a => a.Text.StartsWith('-') && a.Text.Contains(letter, StringComparison.Ordinal));
 
     private void AddBecome(BecomeWords become, IReadOnlyList<ShellWord> arguments, CommandOrigin origin)
     {
@@ -268,12 +311,12 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
             AddText(arguments[index], isBash);
     }
 
-    private void AddText(ShellWord text, bool isBash = false)
+    private void AddText(ShellWord text, bool isBash = false, ImmutableHashSet<string>? inherited = null)
     {
         if (text.Dynamic)
             Hide(OpaqueKinds.HiddenScript, "a shell runs a text that is computed when it runs");
         else
-            AddScript(text.Text, isBash);
+            AddScript(text.Text, isBash, inherited);
     }
 
     private void CheckVariables(IEnumerable<string> names)

@@ -31,10 +31,13 @@ internal sealed record FoundCommand
     /// <summary>The account that it runs as by sudo or doas on a host of the inventory; null for the one that logs in, and on the worker.</summary>
     public string? As { get; init; }
 
+    /// <summary>Whether the name is certain to be a function of the script here.</summary>
+    public bool IsFunction { get; init; }
+
     /// <summary>Kinds of SQL statement in its arguments (<see cref="SqlStatements"/>).</summary>
     public IReadOnlySet<string> Sql { get; init; } = EmptySql;
 
-    /// <summary>It only reads, as far as its arguments say (<see cref="Reading.ReadingCommands"/>).</summary>
+    /// <summary>It reads as it is written (<see cref="Reading.ReadingCommands"/>). That is not a proof: see <see cref="Proof.ReadOnlyProof"/>.</summary>
     public bool Reads { get; init; }
 
     /// <summary>Hosts that it asks, <c>host:port</c>, as far as its arguments say.</summary>
@@ -85,7 +88,9 @@ internal static class OpaqueKinds
 /// <summary>Everything a step may start.</summary>
 /// <param name="Commands">The programs, wrappers included.</param>
 /// <param name="Opaque">What could not be judged: kind and a few words of detail.</param>
-/// <param name="Functions">Functions defined by the step's own scripts; their bodies are among the commands.</param>
+/// <param name="Functions">
+/// Functions of the step's own scripts that are defined wherever their name is used as a command. Their bodies are among the commands.
+/// </param>
 internal sealed record CommandFacts(
     IReadOnlyList<FoundCommand> Commands,
     IReadOnlyList<(string Kind, string Detail)> Opaque,

@@ -31,7 +31,9 @@ internal sealed partial class ScriptReader
             word.MarkDynamic(splits: true);
         else if (raw.StartsWith('~'))
             word.MarkDynamic(splits: false);
-        return word.Build();
+        var bare = raw is ['"', .. var quoted, '"'] ? quoted : raw;
+        var name = bare is ['$', '{', .. var braced, '}'] ? braced : bare is ['$', .. var rest] ? rest : [];
+        return word.Build() is { Dynamic: true } built && IsName(name) ? built with { Variable = name.ToString() } : word.Build();
     }
 
     private void ReadPiece(WordBuilder word, char c)

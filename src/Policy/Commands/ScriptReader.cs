@@ -32,6 +32,14 @@ internal sealed partial class ScriptReader
     {
         if (++_state.Depth > ScriptState.MaxDepth)
             throw new ScriptException("it is nested too deeply");
+        _state.Tracker.Open(")");
+        ReadList(end);
+        _state.Tracker.Close(")");
+        _state.Depth--;
+    }
+
+    private void ReadList(End end)
+    {
         var command = new CommandBuilder();
         while (SkipBlanks())
         {
@@ -42,17 +50,13 @@ internal sealed partial class ScriptReader
                 if (end != End.Parenthesis)
                     throw new ScriptException("a parenthesis closes that was not opened");
                 _at++;
-                _state.Depth--;
                 return;
             }
 
             if (c is '\n' or ';' or '&' or '|')
             {
                 if (ReadSeparator(command, end))
-                {
-                    _state.Depth--;
                     return;
-                }
             }
             else if (c == '(')
             {
@@ -60,11 +64,12 @@ internal sealed partial class ScriptReader
             }
             else if (IsRedirect())
             {
+                _state.Tracker.NoteWord();
+                command.HasPrefix = true;
                 ReadRedirect(command);
             }
             else if (ReadCommandWord(command, end))
             {
-                _state.Depth--;
                 return;
             }
         }
@@ -72,7 +77,6 @@ internal sealed partial class ScriptReader
         Finish(command);
         if (end == End.Parenthesis)
             throw new ScriptException("a parenthesis is not closed");
-        _state.Depth--;
     }
 
     /// <summary>Skips blanks, joined lines and comments; false at the end of the text.</summary>
@@ -100,6 +104,7 @@ internal sealed partial class ScriptReader
         var next = _at < _text.Length ? _text[_at] : '\0';
         var piped = c == '|' && next != '|' ? Output(command) : (ShellWord?)null;
         Finish(command);
+        _state.Tracker.NoteSeparator(c, c == next, _state.Commands.Count);
         _piped = piped;
         if (c == '\n')
         {
@@ -134,6 +139,7 @@ internal sealed partial class ScriptReader
         if (command.Words.Count == 0 && (command.Discarded || _state.IsBash) && IsArithmetic(_at))
         {
             _at++;
+            _state.Tracker.NoteWord();
             ReadArithmetic();
             return;
         }
@@ -142,6 +148,8 @@ internal sealed partial class ScriptReader
         {
             _at++;
             _state.Functions.Add(command.Words[0].Text);
+            // Bash reports a quoted name as an error and continues without the function.
+            _state.Tracker.NoteDefinition(command.HasPrefix ? "" : command.Words[0].Text, words: 1);
             command.Clear();
             return;
         }
@@ -155,6 +163,8 @@ internal sealed partial class ScriptReader
     private bool ReadCommandWord(CommandBuilder command, End end)
     {
         var start = _at;
+        if (_text[_at] != '{' || (_at + 1 < _text.Length && _text[_at + 1] is not (' ' or '\t' or '\n')))
+            _state.Tracker.NoteWord();
         if (_state.IsBash && command is { Words.Count: 0, Discarded: false } && StartsTest())
         {
             ReadTest(command);
@@ -175,6 +185,7 @@ internal sealed partial class ScriptReader
         var plain = quotedFrom < 0 && !word.Dynamic ? word.Text : null;
         if (plain is null || command.Assignments.Count > 0)
         {
+            command.HasPrefix = true;
             command.Words.Add(word);
             return false;
         }
@@ -184,6 +195,8 @@ internal sealed partial class ScriptReader
 
     private bool TakeKeyword(CommandBuilder command, string word, End end)
     {
+        _state.Tracker.NoteKeyword(word, command.HasPrefix);
+        command.HasPrefix |= word is "time" or "!";
         switch (word)
         {
             case "esac" when end == End.CaseItem:
@@ -198,10 +211,7 @@ internal sealed partial class ScriptReader
             case "coproc":
                 throw new ScriptException("it uses coproc; start the command with & and read its output from a file");
             case "function":
-                SkipBlanks();
-                _state.Functions.Add(ReadWord(out _).Text);
-                if (SkipBlanks() && _text[_at] == '(')
-                    _at = _text.IndexOf(')', _at) + 1 is var close and > 0 ? close : throw new ScriptException("a parenthesis is not closed");
+                ReadFunctionHeader(command);
                 break;
             default:
                 if (!Skipped.Contains(word))
@@ -210,6 +220,19 @@ internal sealed partial class ScriptReader
         }
 
         return false;
+    }
+
+    /// <summary>Reads what follows the keyword <c>function</c>. Dash does not know it and continues with the next line.</summary>
+    private void ReadFunctionHeader(CommandBuilder command)
+    {
+        SkipBlanks();
+        var name = ReadWord(out var quotedFrom);
+        _state.Functions.Add(name.Text);
+        var hasParentheses = SkipBlanks() && _text[_at] == '(';
+        if (hasParentheses)
+            _at = _text.IndexOf(')', _at) + 1 is var close and > 0 ? close : throw new ScriptException("a parenthesis is not closed");
+        if (quotedFrom < 0 && !name.Dynamic && !command.HasPrefix && (hasParentheses || _state.IsBash))
+            _state.Tracker.NoteDefinition(name.Text, words: 1);
     }
 
     private void ReadCase()
@@ -291,7 +314,7 @@ internal sealed partial class ScriptReader
     {
         if (_state.Commands.Count >= ScriptState.MaxCommands)
             throw new ScriptException("it has too many commands");
-        _state.Commands.Add(command);
+        _state.Commands.Add(command with { Scope = _state.Tracker.Scope });
     }
 
     private sealed class CommandBuilder
@@ -309,6 +332,9 @@ internal sealed partial class ScriptReader
         /// <summary>The words are names and values of a loop, not a command.</summary>
         public bool Discarded { get; set; }
 
+        /// <summary>A redirection, <c>time</c> or <c>!</c> comes first, or the first word is quoted.</summary>
+        public bool HasPrefix { get; set; }
+
         public bool IsEmpty => Assignments.Count == 0 && Writes.Count == 0 && (Words.Count == 0 || Discarded);
 
         public ScriptCommand Build() => new([.. Assignments], Discarded ? [] : [.. Words], [.. Writes], Input) { Document = Document };
@@ -319,7 +345,7 @@ internal sealed partial class ScriptReader
             Words.Clear();
             Writes.Clear();
             (Input, Document) = (null, null);
-            Discarded = false;
+            (Discarded, HasPrefix) = (false, false);
         }
     }
 }

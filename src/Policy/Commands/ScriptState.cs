@@ -19,6 +19,9 @@ internal sealed class ScriptState
 
     public HashSet<string> Functions { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Decides where those names are certain to be functions.</summary>
+    public FunctionTracker Tracker => field ??= new FunctionTracker(IsBash);
+
     /// <summary>Values of reserved variables that the script's prologue sets (see <c>ShellInputs</c>).</summary>
     public Dictionary<string, string> Known { get; } = new(StringComparer.Ordinal);
 

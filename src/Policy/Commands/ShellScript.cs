@@ -22,7 +22,9 @@ internal static class ShellScript
     {
         var state = new ScriptState { IsBash = isBash };
         var error = Read(script, state);
-        return new ParsedScript(state.Commands, state.Functions, error) { Assigned = state.Assigned };
+        // The reader takes a carriage return for a blank, but a shell does not, so the block structure would be a guess.
+        var commands = state.Tracker.Resolve(state.Commands, isParsed: error is null && !script.Contains('\r', StringComparison.Ordinal));
+        return new ParsedScript(commands, state.Functions, error) { Assigned = state.Assigned };
     }
 
     /// <summary>The contexts of the given positions; <see cref="ScriptContext.Other"/> for all when the script cannot be read.</summary>

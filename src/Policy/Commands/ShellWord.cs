@@ -7,6 +7,9 @@ namespace Cavra.Actors.Commands;
 /// <param name="Uses">What the computed part is made of, where that was asked for: names of variables and texts of substitutions, by blanks.</param>
 internal readonly record struct ShellWord(string Text, bool Dynamic = false, bool Splits = false, string? Uses = null)
 {
+    /// <summary>For a word that is exactly <c>$name</c> or <c>"$name"</c>: the name.</summary>
+    public string? Variable { get; init; }
+
     /// <summary>Several words as the one text that programs such as ssh and watch make of them.</summary>
     public static ShellWord Join(IEnumerable<ShellWord> words)
     {
@@ -32,6 +35,9 @@ internal sealed record ScriptCommand(IReadOnlyList<string> Assignments, IReadOnl
 {
     /// <summary>The here-document that it reads, or null.</summary>
     public HereDocument? Document { get; init; }
+
+    /// <summary>The functions that it can call.</summary>
+    public FunctionScope Scope { get; init; } = new([], null);
 
     /// <summary>In <see cref="ShellWord.Uses"/>: it may be made of anything in the script.</summary>
     public const string Anything = "?";

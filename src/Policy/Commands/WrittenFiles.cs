@@ -20,7 +20,7 @@ internal static class WrittenFiles
         ["mkdir"] = new(new("pv =m", "* ...", Code: GivesNoRights), r => r.Operands),
         ["touch"] = new(new("acm =drt", "* ..."), r => r.Operands),
         ["sed"] = new(new("nErsuz =e ~i --follow-symlinks", "* ...", Requires: "i", Code: IsPlainEdit), EditedFiles),
-        ["tar"] = new(new("czjJvpa =fC --exclude=", "* ...", Requires: "c", Code: r => r.Values("f").Count() == 1), r => r.Values("f")),
+        ["tar"] = new(new("czjJvpa =fC --exclude=", "* ...", Requires: "c", Code: CreatesOneArchive), r => r.Values("f")),
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
     /// <summary>Their whole paths; none when they are not known.</summary>
@@ -40,8 +40,12 @@ internal static class WrittenFiles
         read.Values("m").All(m => m is { Dynamic: false, Text: { Length: 3 } or { Length: 4 } } && m.Text.TrimStart('0').Length <= 3
             && m.Text.All(char.IsAsciiDigit));
 
+    /// <summary>A first argument without a dash would be a cluster of old-style options, which can name a program.</summary>
+    private static bool CreatesOneArchive(ReadingArguments read) => read.All[0].Text.StartsWith('-') && read.Values("f").Count() == 1;
+
     private static bool IsPlainEdit(ReadingArguments read) =>
-        SedProgram.OnlyReads(read) && read.Values("i").All(suffix => suffix.Text is null || suffix.Text.AsSpan().IndexOfAny("/*") < 0);
+        SedProgram.Classify(read) != CodeEffect.Changes
+        && read.Values("i").All(suffix => suffix.Text is null || suffix.Text.AsSpan().IndexOfAny("/*") < 0);
 
     private static IEnumerable<ShellWord> EditedFiles(ReadingArguments read) => read.Values("e").Any() ? read.Operands : read.Operands.Skip(1);
 

@@ -33,9 +33,11 @@ internal sealed class AutoApproval(EnvironmentProfile profile, PolicyData policy
                 : new RuleHit("gate.prod", "In prod nothing is approved automatically.");
         if (planned.BlastRadius > BlastRadius.Medium)
             return new RuleHit("gate.high-blast", $"Step {planned.Number} has high blast radius.");
-        return IsConfident(step) || Reads(planned, step)
+        if (IsConfident(step))
+            return UnprovenReads.FindObstacle(planned, profile, policy);
+        return Reads(planned, step)
             ? null
-            : new RuleHit(
+            : UnprovenReads.Explain(planned, profile, policy) ?? new RuleHit(
                 "gate.below-confidence",
                 $"Step {planned.Number}: confidence {Text(step.ConfidenceScore)} is below the threshold {Text(step.AutoApproveThreshold)}."
             );

@@ -1,4 +1,5 @@
 using Cavra.Actors.Commands;
+using Cavra.Actors.Commands.Proof;
 using Cavra.Actors.Commands.Reading;
 using Cavra.Actors.Sandbox;
 using Cavra.Actors.Sessions;
@@ -40,6 +41,9 @@ public sealed record PolicyQuestion
     /// <summary>What the step says that it acts on.</summary>
     public ImmutableArray<string> Targets { get; init; } = [];
 
+    /// <summary>The credentials that the step declares.</summary>
+    internal DeclaredCredentials Credentials { get; init; } = DeclaredCredentials.None;
+
     /// <summary>The arguments of sudo that say the same as <see cref="As"/>.</summary>
     internal static IEnumerable<string> BecomeArguments(string account, StepCommand command) =>
         ["-u", account, "--", .. command.Shell ? ["/bin/sh"] : command.Argv];
@@ -52,6 +56,7 @@ public sealed record PolicyQuestion
         IsOnHosts = StepConnectorTable.Of(step).NeedsHosts,
         As = StepConnectorTable.Of(step).AccountOf(step.Become),
         BecomeBy = ProgramsOf(step),
+        Credentials = DeclaredCredentials.Create(step.Credentials, StepConnectorTable.Of(step).NeedsHosts),
         BlastRadius = step.BlastRadius,
         Destructive = step.Destructive,
         WithoutWayBack = step.Irreversible && EnvironmentProfiles.Of(profile).RollbackMandatory,
@@ -66,6 +71,7 @@ public sealed record PolicyQuestion
         Command = StepConnectorTable.Of(step).Judged(step.Rollback.Command),
         IsOnHosts = StepConnectorTable.Of(step).NeedsHosts,
         As = StepConnectorTable.Of(step).AccountOf(step.Rollback?.Become),
+        Credentials = DeclaredCredentials.Create(step.Credentials, StepConnectorTable.Of(step).NeedsHosts),
         BecomeBy = ProgramsOf(step),
         Network = NetworkOf(step),
         Targets = step.Targets,
@@ -167,6 +173,9 @@ public static class PolicyEvaluator
                 command.Origin == CommandOrigin.Script && (facts.Functions.Contains(command.Path) || data.ShellBuiltins.Contains(command.Path));
             if (inScript || data.Allow.Any(e => RuleMatching.Allows(data, e, question, command)))
                 continue;
+            // Another use of the same name is not a function call, and is reported instead.
+            if (command.IsFunction && facts.Commands.Any(c => c.Path == command.Path && !c.IsFunction))
+                continue;
             var hit = (RuleEffect.Deny,
                 new RuleHit(AllowListRule, $"{Shown(command)} is not on the allow-list of {rules.Name}. {HowToAllow(data, question, command)}"));
             if (!hits.Contains(hit))
@@ -182,6 +191,8 @@ public static class PolicyEvaluator
                 : "On the worker's machine steps are ordinary users; on hosts of the inventory a step may say become: root.";
         if (data.Allow.FirstOrDefault(e => e.Programs.Contains(command.Program)) is not { } entry)
             return $"To allow it, add it to `allow` in {data.Source} (line {data.AllowLine}).";
+        if (command.Reads && entry.Reads && question.Credentials.HasUndeclaredKubeconfig(command.Program, command.Arguments))
+            return $"Its kubeconfig must be a credential of the step: list it under `credentials` and pass {ConnectorLaunch.Credentials}/ID.";
         var missing = command.Hosts.Where(h => !question.Network.Contains(h, StringComparer.OrdinalIgnoreCase)).ToList();
         if (missing.Count > 0 && data.Allow.Any(e => RuleMatching.AllowsBesideHosts(data, e, question, command)))
             return $"It may ask only hosts that the step lists: add {missing[0]} to the step's `network`.";

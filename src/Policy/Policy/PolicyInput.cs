@@ -28,12 +28,12 @@ public static class PolicyInput
         json.WriteBoolean("without_way_back", question.WithoutWayBack);
         Texts(json, "network", question.Network);
         Texts(json, "targets", question.Targets);
-        WriteFacts(json, CommandAnalyzer.Analyze(question));
+        WriteFacts(json, question, CommandAnalyzer.Analyze(question));
         json.WriteEndObject();
     }
 
     /// <summary>Writes the member <c>facts</c>: every program found, what could not be judged, functions of the script.</summary>
-    private static void WriteFacts(Utf8JsonWriter json, CommandFacts facts)
+    private static void WriteFacts(Utf8JsonWriter json, PolicyQuestion question, CommandFacts facts)
     {
         json.WriteStartObject("facts");
         json.WriteStartArray("commands");
@@ -50,6 +50,8 @@ public static class PolicyInput
             Words(json, "operands", found.Subcommand.Operands);
             Texts(json, "sql", found.Sql.Order(StringComparer.Ordinal));
             json.WriteBoolean("reads", found.Reads);
+            if (question.Credentials.HasUndeclaredKubeconfig(found.Program, found.Arguments))
+                json.WriteBoolean("undeclared_kubeconfig", true);
             Texts(json, "hosts", found.Hosts);
             Texts(json, "writes", found.Writes);
             json.WriteEndObject();

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Cavra.Actors.Commands;
+using Cavra.Actors.Commands.Proof;
 using Cavra.Actors.Commands.Sql;
 using Cavra.Actors.Sessions;
 
@@ -27,17 +28,18 @@ public static class ReadingProof
 
     /// <summary>Whether one command of a step is proven to change nothing and runs as the login account.</summary>
     public static bool IsReadOnly(PolicyQuestion question, PolicyData data) =>
-        question.As is null && Harmless(CommandAnalyzer.Analyze(question.Command), data) is not null;
+        question.As is null && Prove(question, data) is not null;
 
     /// <summary>The same as <see cref="Holds"/> for a command of which no more is known.</summary>
     internal static bool Reads(StepCommand command, PolicyData data) =>
-        Harmless(CommandAnalyzer.Analyze(command), data) is { } facts && facts.Commands.Any(c => c.Reads && !SaysOnly.Contains(c.Program));
+        Prove(command, DeclaredCredentials.None, data) is { } facts && facts.Commands.Any(c => c.Reads && !SaysOnly.Contains(c.Program));
 
     /// <summary>Whether there is nothing to take back of the step.</summary>
     internal static bool ChangesNothing(PlannedStep step, EnvironmentProfile profile, PolicyData data) => Facts(step, profile, data) is not null;
 
     /// <summary>
     /// Whether a rollback would have nothing to take back, as whichever account the step acts. That root looks is for people to decide all the same.
+    /// The command counts as it is written, so a step that loses its proof stays startable, with approval.
     /// </summary>
     internal static bool NeedsNoRollback(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
         !IsOpen(step) && Harmless(CommandAnalyzer.Analyze(PolicyQuestion.Of(step, profile) with { As = null }), data) is not null;
@@ -45,7 +47,7 @@ public static class ReadingProof
     /// <summary>What a step starts that is proven to change nothing; else null.</summary>
     private static CommandFacts? Facts(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
         step.Become is null && !IsOpen(step) && AreOtherCommandsReadOnly(step, profile, data)
-            ? Harmless(CommandAnalyzer.Analyze(PolicyQuestion.Of(step, profile).Command), data)
+            ? Prove(PolicyQuestion.Of(step, profile), data)
             : null;
 
     /// <summary>The rollback and the repeated preview run under the step's approval, so they must not change anything either.</summary>
@@ -56,6 +58,11 @@ public static class ReadingProof
     /// <summary>Whether the command proves nothing: its author says that it changes something, or the run completes it.</summary>
     private static bool IsOpen(PlannedStep step) =>
         step is { Destructive: true } or { Irreversible: true } || step.Template is not null || !step.HostValues.IsDefaultOrEmpty;
+
+    private static CommandFacts? Prove(PolicyQuestion question, PolicyData data) => Prove(question.Command, question.Credentials, data);
+
+    private static CommandFacts? Prove(StepCommand command, DeclaredCredentials credentials, PolicyData data) =>
+        Harmless(CommandAnalyzer.Analyze(command), data) is { } facts && ReadOnlyProof.Check(command, credentials).Obstacle is null ? facts : null;
 
     private static CommandFacts? Harmless(CommandFacts facts, PolicyData data) =>
         facts.Opaque.Count == 0 && facts.Commands.All(c => OnlyReads(c, facts, data)) ? facts : null;

@@ -29,11 +29,19 @@ internal static class RuleMatching
         && (!entry.StepShell || command.Origin == CommandOrigin.StepShell)
         && (entry.Accounts.IsEmpty || IsAs(entry.Accounts, command))
         && IsTrusted(data, command.Path)
-        && (!entry.Reads || command.Reads)
+        && (!entry.Reads || (command.Reads && AdmitsKubeconfig(data, question, command)))
         && (entry.Writes.IsEmpty || (command.Writes.Count > 0 && command.Writes.All(f => entry.Writes.Any(p => NameFits(p, f)))))
         && (entry.Subcommands.IsEmpty || (command.Subcommand.Verb is { Dynamic: false } word && entry.Subcommands.Contains(word.Text)))
         && (entry.Services.IsEmpty || OnlyServices(entry, command))
         && (entry.Targets.IsEmpty || (!question.Targets.IsEmpty && question.Targets.All(t => entry.Targets.Any(p => NameFits(p, t)))));
+
+    /// <summary>
+    /// A kubeconfig can name a program to run. An entry that only allows reading admits an undeclared one only where another entry lets the
+    /// program do more than read, with any kubeconfig.
+    /// </summary>
+    private static bool AdmitsKubeconfig(PolicyData data, PolicyQuestion question, FoundCommand command) =>
+        !question.Credentials.HasUndeclaredKubeconfig(command.Program, command.Arguments)
+        || data.Allow.Any(e => !e.Reads && e.Programs.Contains(command.Program) && (e.Profiles.IsEmpty || e.Profiles.Contains(question.Profile)));
 
     /// <summary>A bare name is found by the worker's fixed path; a path must lie directly in a trusted folder.</summary>
     public static bool IsTrusted(PolicyData data, string path)

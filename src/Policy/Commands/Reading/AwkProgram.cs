@@ -1,141 +1,84 @@
+using System.Collections.Frozen;
+
 namespace Cavra.Actors.Commands.Reading;
 
 /// <summary>
-/// Reads programs of awk for what starts programs (<c>system</c>, pipes) or writes files. What it is not sure of counts as more than reading.
+/// Classifies awk programs. The read-only subset has patterns, expressions, control statements, built-in text and math functions, and printing to
+/// standard output or standard error.
 /// </summary>
-internal sealed class AwkProgram
+internal static class AwkProgram
 {
-    private readonly string _text;
-    private readonly Stack<bool> _parentheses = new();
-    private int _at;
+    /// <summary>Built-in functions that only compute.</summary>
+    public static readonly FrozenSet<string> Functions = CreateSet(
+        "length substr index split sub gsub gensub match sprintf tolower toupper int sqrt exp log sin cos atan2 rand srand asort asorti strftime "
+        + "systime mktime strtonum fflush");
 
-    // Behind a value a slash divides; elsewhere it opens a pattern, whose text is no code.
-    private bool _afterValue;
-    private bool _opensCondition;
+    private static readonly FrozenSet<string> Keywords = CreateSet(
+        "BEGIN END if else while for do in break continue next nextfile exit delete print printf return");
 
-    // Within print, a > outside parentheses writes a file.
-    private bool _prints;
+    // getline and ARGV can open a network connection in gawk, and SYMTAB reaches ARGV.
+    private static readonly FrozenSet<string> Unsupported = CreateSet(
+        "getline function func close switch case default BEGINFILE ENDFILE ARGV ARGC SYMTAB FUNCTAB and or xor compl lshift rshift patsplit "
+        + "isarray typeof mkbool bindtextdomain dcgettext dcngettext extension");
 
-    private AwkProgram(string text) => _text = text;
+    public static bool IsReserved(string name) => Functions.Contains(name) || Keywords.Contains(name) || Unsupported.Contains(name);
 
-    public static bool OnlyReads(ReadingArguments read) =>
-        read.Operands.FirstOrDefault() is { Dynamic: false, Text.Length: > 0 } program && new AwkProgram(program.Text).Read();
+    public static CodeEffect Classify(ReadingArguments read) =>
+        read.Operands.FirstOrDefault() is { Dynamic: false, Text.Length: > 0 } program ? Classify(program.Text) : CodeEffect.Changes;
 
-    public static bool OnlyReads(string program) => new AwkProgram(program).Read();
-
-    private bool Read()
+    public static CodeEffect Classify(string program)
     {
-        while (_at < _text.Length)
+        var tokens = new AwkTokenizer(program).Tokenize();
+        if (tokens.Exists(t => t is { Kind: AwkTokenKind.Name, Text: "system" } or { Kind: AwkTokenKind.Symbol, Text: "|" or "@" })
+            || RedirectsOutput(tokens))
+            return CodeEffect.Changes;
+        if (tokens is [.., { Kind: AwkTokenKind.Ambiguous } rest])
+            return MayChange(rest.Text, program) ? CodeEffect.Changes : CodeEffect.Unproven;
+        return tokens.Exists(t => t.Kind == AwkTokenKind.Name && Unsupported.Contains(t.Text)) ? CodeEffect.Unproven : CodeEffect.Reads;
+    }
+
+    /// <summary>Whether text that could not be tokenized has the characters of a command, a pipe or a redirection.</summary>
+    private static bool MayChange(string rest, string program) =>
+        rest.Contains("system", StringComparison.Ordinal)
+        || rest.Replace("||", "", StringComparison.Ordinal).AsSpan().IndexOfAny('|', '@') >= 0
+        || (rest.Contains('>', StringComparison.Ordinal)
+            && program.AsSpan(0, program.LastIndexOf('>')).Contains("print", StringComparison.Ordinal));
+
+    /// <summary>In a print statement, a <c>&gt;</c> outside the statement's own parentheses redirects the output.</summary>
+    private static bool RedirectsOutput(List<AwkToken> tokens)
+    {
+        var (depth, printDepth) = (0, (int?)null);
+        for (var i = 0; i < tokens.Count; i++)
         {
-            var c = _text[_at];
-            var isGood = c switch
+            switch (tokens[i])
             {
-                '"' => Skip('"'),
-                '/' when !_afterValue => Skip('/'),
-                '#' => SkipComment(),
-                '|' => Next() == '|' && Operator(2),
-                '@' or '`' => false,
-                '>' when _prints && _parentheses.Count == 0 => WritesToTerminal(),
-                '+' or '-' when Next() == c => Step(2),
-                ' ' or '\t' or '\r' or '\\' => Step(1),
-                '$' or '.' or (>= '0' and <= '9') => Value(),
-                ']' => Value(),
-                '(' => Open(),
-                ')' => Close(),
-                ';' or '\n' or '{' or '}' => EndStatement(),
-                _ => char.IsAsciiLetter(c) || c == '_' ? Word() : Operator(1),
-            };
-            if (!isGood)
-                return false;
-        }
-
-        return true;
-    }
-
-    private char Next() => _at + 1 < _text.Length ? _text[_at + 1] : '\0';
-
-    private bool Step(int length)
-    {
-        _at += length;
-        return true;
-    }
-
-    private bool Operator(int length)
-    {
-        (_afterValue, _opensCondition) = (false, false);
-        return Step(length);
-    }
-
-    private bool Value()
-    {
-        _afterValue = _text[_at] != '$';
-        return Step(1);
-    }
-
-    private bool EndStatement()
-    {
-        _prints = false;
-        return Operator(1);
-    }
-
-    private bool Open()
-    {
-        _parentheses.Push(_opensCondition);
-        return Operator(1);
-    }
-
-    /// <summary>What follows <c>if (...)</c> is a statement, not the rest of a value.</summary>
-    private bool Close()
-    {
-        _afterValue = _parentheses.TryPop(out var condition) && !condition;
-        return Step(1);
-    }
-
-    private bool Word()
-    {
-        var start = _at;
-        while (_at < _text.Length && (char.IsAsciiLetterOrDigit(_text[_at]) || _text[_at] == '_'))
-            _at++;
-        var word = _text[start.._at];
-        _prints |= word is "print" or "printf";
-        _opensCondition = word is "if" or "while" or "for";
-        _afterValue = word is not ("print" or "printf" or "return" or "in" or "else" or "do" or "if" or "while" or "for" or "getline");
-        return word != "system";
-    }
-
-    private bool Skip(char quote)
-    {
-        for (_at++; _at < _text.Length && _text[_at] != '\n'; _at++)
-        {
-            if (_text[_at] == '\\')
-            {
-                _at++;
-            }
-            else if (_text[_at] == quote)
-            {
-                _afterValue = true;
-                return Step(1);
-            }
-            else if (quote == '/' && _text[_at] == '[' && !BracketExpression.Skip(_text, ref _at))
-            {
-                return false;
+                case { Kind: AwkTokenKind.Name, Text: "print" or "printf" }:
+                    printDepth = depth;
+                    break;
+                case { Kind: AwkTokenKind.Symbol, Text: "(" or ")" }:
+                    depth += tokens[i].Text == "(" ? 1 : -1;
+                    printDepth = depth < printDepth ? null : printDepth;
+                    break;
+                case { Kind: AwkTokenKind.Symbol, Text: ">" or ">>" or ">=" } when depth == printDepth && !IsStandardStream(tokens, i + 1):
+                    return true;
+                case { Kind: AwkTokenKind.Symbol, Text: ";" or "}" }:
+                case { Kind: AwkTokenKind.Newline } when depth == printDepth && EndsExpression(tokens[i - 1]):
+                    printDepth = null;
+                    break;
             }
         }
 
         return false;
     }
 
-    private bool SkipComment()
-    {
-        _at = _text.IndexOf('\n', _at) is var end and >= 0 ? end : _text.Length;
-        return true;
-    }
+    /// <summary>After an operator or a comma, a statement continues on the next line.</summary>
+    private static bool EndsExpression(AwkToken token) =>
+        token is not ({ Kind: AwkTokenKind.Newline } or { Kind: AwkTokenKind.Symbol, Text: not (")" or "]" or "++" or "--") });
 
-    private bool WritesToTerminal()
-    {
-        var target = _text.AsSpan(_at + 1).TrimStart(' ');
-        if (!target.StartsWith("\"/dev/stderr\"", StringComparison.Ordinal) && !target.StartsWith("\"/dev/stdout\"", StringComparison.Ordinal))
-            return false;
-        return Operator(1);
-    }
+    /// <summary>The statement must end after the name. Otherwise awk concatenates the name with what follows.</summary>
+    private static bool IsStandardStream(List<AwkToken> tokens, int index) =>
+        index < tokens.Count && tokens[index] is { Kind: AwkTokenKind.Text, Text: "\"/dev/stderr\"" or "\"/dev/stdout\"" }
+        && (index + 1 == tokens.Count || tokens[index + 1] is { Kind: AwkTokenKind.Newline } or { Kind: AwkTokenKind.Symbol, Text: ";" or "}" });
+
+    private static FrozenSet<string> CreateSet(string words) => words.Split(' ').ToFrozenSet(StringComparer.Ordinal);
 }

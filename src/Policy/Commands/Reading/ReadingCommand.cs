@@ -42,7 +42,7 @@ internal sealed record ReadingCommand(string Options, string? Operands = null, s
     /// <summary>Whether these arguments only read, or else where they say more.</summary>
     public ReadingFit Fit(IReadOnlyList<ShellWord> arguments, out ReadingArguments read)
     {
-        read = new ReadingArguments();
+        read = new ReadingArguments { All = arguments };
         if (Options == Every)
             return Whole is null || Whole(arguments) ? ReadingFit.Reads : ReadingFit.Option;
         for (var i = 0; i < arguments.Count; i++)
@@ -50,6 +50,7 @@ internal sealed record ReadingCommand(string Options, string? Operands = null, s
             var word = arguments[i];
             if (EndsAtOperand && read.Operands.Count > 0)
             {
+                read.OptionsEnd = 1;
                 read.Operands.Add(word);
                 continue;
             }
@@ -60,6 +61,7 @@ internal sealed record ReadingCommand(string Options, string? Operands = null, s
                 return ReadingFit.Option;
             if (word.Text == "--")
             {
+                (read.OptionsEnd, read.HasEndMarker) = (read.Operands.Count, true);
                 read.Operands.AddRange(arguments.Skip(i + 1));
                 break;
             }
@@ -88,8 +90,7 @@ internal sealed record ReadingCommand(string Options, string? Operands = null, s
         if (_words.Contains(name))
             return Take(read, name, default) && equals < 0;
         if (_words.Contains(name + "="))
-            return Take(read, name, equals >= 0 ? word with { Text = word.Text[(equals + 1)..] } : ++index < arguments.Count ? arguments[index]
-                : default);
+            return TakeValue(read, name, equals < 0 ? null : word with { Text = word.Text[(equals + 1)..] }, ref index);
         if (word.Text[1] == '-')
             return false;
         for (var i = 1; i < word.Text.Length; i++)
@@ -97,7 +98,7 @@ internal sealed record ReadingCommand(string Options, string? Operands = null, s
             var letter = word.Text[i];
             var rest = i + 1 < word.Text.Length ? word with { Text = word.Text[(i + 1)..] } : default(ShellWord?);
             if (IsLetter('=', letter))
-                return Take(read, letter.ToString(), rest ?? (++index < arguments.Count ? arguments[index] : default));
+                return TakeValue(read, letter.ToString(), rest, ref index);
             if (IsLetter('~', letter))
                 return Take(read, letter.ToString(), rest ?? default);
             if (!Array.Exists(_words, w => w[0] is not ('=' or '-' or '~') && w.Contains(letter, StringComparison.Ordinal)))
@@ -109,6 +110,17 @@ internal sealed record ReadingCommand(string Options, string? Operands = null, s
     }
 
     private bool IsLetter(char kind, char letter) => Array.Exists(_words, w => w[0] == kind && w.AsSpan(1).Contains(letter));
+
+    /// <summary>Takes an option's value from the same word, or else from the next one.</summary>
+    private static bool TakeValue(ReadingArguments read, string name, ShellWord? attached, ref int index)
+    {
+        var value = attached ?? (++index < read.All.Count ? read.All[index] : new ShellWord(""));
+        if (attached is null)
+            read.SeparateValues.Add(value);
+        else if (!name.StartsWith("--", StringComparison.Ordinal))
+            read.AttachedValues.Add(value);
+        return Take(read, name, value);
+    }
 
     private static bool Take(ReadingArguments read, string name, ShellWord value)
     {
@@ -141,6 +153,21 @@ internal sealed record ReadingCommand(string Options, string? Operands = null, s
 /// <summary>Arguments of a command taken apart.</summary>
 internal sealed class ReadingArguments
 {
+    /// <summary>All arguments in their order.</summary>
+    public required IReadOnlyList<ShellWord> All { get; init; }
+
+    /// <summary>Option values that are a word of their own.</summary>
+    public List<ShellWord> SeparateValues { get; } = [];
+
+    /// <summary>Values in the same word as a short option that could also take the next word.</summary>
+    public List<ShellWord> AttachedValues { get; } = [];
+
+    /// <summary>The index of the first operand that stands where the program takes no more options.</summary>
+    public int OptionsEnd { get; set; } = int.MaxValue;
+
+    /// <summary>Whether <c>--</c> ends the options.</summary>
+    public bool HasEndMarker { get; set; }
+
     /// <summary>Options by name, letters without their dash.</summary>
     public List<(string Name, ShellWord Value)> Options { get; } = [];
 

@@ -6,6 +6,7 @@ namespace Cavra.Actors.Commands.Reading;
 /// <summary>
 /// Programs that read, and how they are called when they do nothing else. An entry of the allow-list with <c>reads: true</c> lets them do just that.
 /// A program without a row does not count as one that reads, and neither does an option that its row does not name.
+/// The rows judge a command as it is written. Whether a step may run without approval is up to <see cref="Proof.ReadOnlyProof"/>.
 /// </summary>
 internal static class ReadingCommands
 {
@@ -18,6 +19,9 @@ internal static class ReadingCommands
 
     /// <summary>Whether a program has a row.</summary>
     public static bool Knows(string program) => Table.ContainsKey(program);
+
+    /// <summary>Returns the row of a program that has one.</summary>
+    public static ReadingCommand GetRow(string program) => Table[program];
 
     /// <summary>Whether a command only reads, as far as its arguments say.</summary>
     /// <param name="hosts">Hosts that it asks, <c>host:port</c>.</param>

@@ -1,111 +1,153 @@
 namespace Cavra.Actors.Commands.Reading;
 
-/// <summary>Reads programs of sed for what starts programs (<c>e</c>) or writes files (<c>w</c>).</summary>
-internal static class SedProgram
+/// <summary>
+/// Parses sed programs command by command, as GNU sed does. The read-only subset has every command except <c>e</c>, <c>w</c> and <c>W</c>, and
+/// every flag of <c>s</c> except <c>e</c> and <c>w</c>. A program that cannot be parsed counts as a change.
+/// </summary>
+internal sealed class SedProgram
 {
-    public static bool OnlyReads(ReadingArguments read)
+    /// <summary>Commands without an argument.</summary>
+    public const string PlainCommands = "=dDgGhHnNpPxzF";
+
+    private readonly string _text;
+    private int _at;
+    private bool _isUnproven;
+
+    private SedProgram(string text) => _text = text;
+
+    private char Current => _at < _text.Length ? _text[_at] : '\0';
+
+    public static CodeEffect Classify(ReadingArguments read)
     {
         var given = read.Values("e", "--expression").ToList();
         var program = given.Count > 0 ? ShellWord.Join(given) with { Text = string.Join('\n', given.Select(g => g.Text)) }
             : read.Operands.FirstOrDefault();
-        return program is { Dynamic: false, Text.Length: > 0 } && OnlyReads(program.Text);
+        return program is { Dynamic: false, Text.Length: > 0 } ? Classify(program.Text) : CodeEffect.Changes;
     }
 
-    /// <summary>Whether every command is known and harmless; anything else counts as more than reading.</summary>
-    public static bool OnlyReads(string program)
+    public static CodeEffect Classify(string program)
     {
-        var at = 0;
-        while (SkipAddress(program, ref at))
-        {
-            var command = program[at++];
-            switch (command)
-            {
-                case '#' or 'a' or 'i' or 'c' or 'r' or 'R':
-                    at = EndOfText(program, at);
-                    break;
-                case '{' or '}' or '=' or 'd' or 'D' or 'g' or 'G' or 'h' or 'H' or 'n' or 'N' or 'p' or 'P' or 'x' or 'z' or 'F':
-                    break;
-                case 'q' or 'Q' or 'l' or 'L':
-                    SkipWhile(program, ref at, c => c == ' ' || char.IsAsciiDigit(c));
-                    break;
-                case 'b' or 't' or 'T' or ':':
-                    SkipWhile(program, ref at, c => c is not (';' or '\n' or '}'));
-                    break;
-                case 's' or 'y':
-                    if (!SkipParts(program, ref at))
-                        return false;
-                    SkipWhile(program, ref at, c => command == 's' && (char.IsAsciiDigit(c) || c is 'g' or 'p' or 'i' or 'I' or 'm' or 'M'));
-                    break;
-                default:
-                    return false;
-            }
+        var parser = new SedProgram(program);
+        return !parser.ParseCommands() ? CodeEffect.Changes : parser._isUnproven ? CodeEffect.Unproven : CodeEffect.Reads;
+    }
 
-            SkipWhile(program, ref at, c => c is ' ' or '\t');
-            if (at < program.Length && program[at] is not (';' or '\n' or '}' or '#') && command != '{')
+    private static bool IsBlank(char c) => c is ' ' or '\t';
+
+    private bool ParseCommands()
+    {
+        for (SkipSeparators(); _at < _text.Length; SkipSeparators())
+        {
+            if (!ParseAddress() || (Take(',') && !ParseAddress()))
+                return false;
+            SkipWhile(c => c == '!' || IsBlank(c));
+            if (_at >= _text.Length || !ParseCommand(_text[_at++]))
                 return false;
         }
 
-        return at >= program.Length;
+        return true;
     }
 
-    /// <summary>Skips blanks and addresses; false at the end, or where an address cannot be read.</summary>
-    private static bool SkipAddress(string program, ref int at)
+    private void SkipSeparators() => SkipWhile(c => IsBlank(c) || c is '\n' or ';');
+
+    /// <summary>Parses an optional address: a line number with a step or an offset, <c>$</c>, or a pattern with flags.</summary>
+    private bool ParseAddress()
     {
-        while (at < program.Length)
+        SkipWhile(IsBlank);
+        if (Current is not ('/' or '\\'))
         {
-            var c = program[at];
-            if (char.IsAsciiDigit(c) || c is ' ' or '\t' or '\n' or ';' or ',' or '$' or '!' or '~' or '+')
-                at++;
-            else if (c is '/' or '\\')
-            {
-                at += c == '\\' ? 2 : 1;
-                if (at > program.Length || !SkipPart(program, program[at - 1], ref at))
-                    return false;
-                SkipWhile(program, ref at, f => f is 'I' or 'M');
-            }
-            else
-            {
-                return true;
-            }
+            SkipWhile(c => char.IsAsciiDigit(c) || IsBlank(c) || c is '$' or '~' or '+');
+            return true;
         }
 
-        return false;
-    }
-
-    private static bool SkipParts(string program, ref int at)
-    {
-        if (at >= program.Length || program[at] is '\\' or '\n')
+        Take('\\');
+        if (!TryTakeDelimiter(out var delimiter) || !ParseDelimited(delimiter, isPattern: true))
             return false;
-        var delimiter = program[at++];
-        return SkipPart(program, delimiter, ref at) && SkipPart(program, delimiter, ref at, isPattern: false);
+        SkipWhile(c => c is 'I' or 'M' || IsBlank(c));
+        return true;
     }
 
-    /// <summary>Skips to behind the delimiter.</summary>
-    private static bool SkipPart(string program, char delimiter, ref int at, bool isPattern = true)
+    private bool ParseCommand(char command)
     {
-        for (; at < program.Length; at++)
+        switch (command)
         {
-            if (program[at] == '\\')
-                at++;
-            else if (program[at] == delimiter)
-                return at++ >= 0;
-            else if (isPattern && program[at] == '[' && !BracketExpression.Skip(program, ref at))
+            case '{':
+                return true;
+            case '#' or 'r' or 'R':
+                // A backslash does not continue a comment or a file name.
+                SkipWhile(c => c != '\n');
+                return true;
+            case 'a' or 'i' or 'c':
+                while (_at < _text.Length && Current != '\n')
+                    _at += Current == '\\' ? 2 : 1;
+                return true;
+            case ':' or 'b' or 't' or 'T':
+                return ParseLabel();
+            case 'q' or 'Q' or 'l' or 'L':
+                SkipWhile(c => IsBlank(c) || char.IsAsciiDigit(c));
+                return IsAtCommandEnd();
+            case 's' or 'y':
+                if (!TryTakeDelimiter(out var delimiter) || !ParseDelimited(delimiter, command == 's') || !ParseDelimited(delimiter, isPattern: false))
+                    return false;
+                SkipWhile(c => command == 's' && (char.IsAsciiDigit(c) || c is 'g' or 'p' or 'i' or 'I' or 'm' or 'M'));
+                return IsAtCommandEnd();
+            default:
+                return (command == '}' || PlainCommands.Contains(command, StringComparison.Ordinal)) && IsAtCommandEnd();
+        }
+    }
+
+    /// <summary>GNU sed ends a label at a blank or a semicolon and reads a command after it. BSD sed takes the whole line.</summary>
+    private bool ParseLabel()
+    {
+        SkipWhile(IsBlank);
+        SkipWhile(c => char.IsLetterOrDigit(c) || c is '_' or '-' or '.' or '$' or '@' or '+' or ':');
+        if (Current is not ('\0' or ' ' or '\t' or '\n' or ';' or '}'))
+            return false;
+        // Versions that keep a closing brace in the label would read what follows it differently.
+        if (Current == '}' && _at + 1 < _text.Length && _text[_at + 1] is not (' ' or '\t' or '\n' or ';' or '}'))
+            return false;
+        _isUnproven |= !IsAtCommandEnd() || (Current != '\n' && _text.AsSpan(_at).Contains("\\\n", StringComparison.Ordinal));
+        return true;
+    }
+
+    private bool IsAtCommandEnd()
+    {
+        SkipWhile(IsBlank);
+        return _at >= _text.Length || Current is ';' or '\n' or '}' or '#';
+    }
+
+    private bool TryTakeDelimiter(out char delimiter)
+    {
+        delimiter = Current;
+        _at++;
+        _isUnproven |= !"/|#,:@!%_~;=+".Contains(delimiter, StringComparison.Ordinal);
+        return delimiter is not ('\0' or '\\' or '\n');
+    }
+
+    private bool ParseDelimited(char delimiter, bool isPattern)
+    {
+        for (; _at < _text.Length && Current != '\n'; _at++)
+        {
+            if (Take(delimiter))
+                return true;
+            if (Current == '\\')
+                _at++;
+            else if (isPattern && Current == '[' && !BracketExpression.Skip(_text, ref _at))
                 return false;
         }
 
         return false;
     }
 
-    private static int EndOfText(string program, int at)
+    private bool Take(char c)
     {
-        while (at < program.Length && program[at] != '\n')
-            at += program[at] == '\\' ? 2 : 1;
-        return Math.Min(at, program.Length);
+        var isThere = Current == c;
+        _at += isThere ? 1 : 0;
+        return isThere;
     }
 
-    private static void SkipWhile(string program, ref int at, Func<char, bool> fits)
+    private void SkipWhile(Func<char, bool> matches)
     {
-        while (at < program.Length && fits(program[at]))
-            at++;
+        while (_at < _text.Length && matches(Current))
+            _at++;
     }
 }

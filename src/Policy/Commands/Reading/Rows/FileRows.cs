@@ -3,7 +3,8 @@ namespace Cavra.Actors.Commands.Reading.Rows;
 /// <summary>Programs that show texts, files and folders.</summary>
 internal static class FileRows
 {
-    private static readonly ReadingCommand Awk = new("=Fv --field-separator= --assign=", Code: AwkProgram.OnlyReads, EndsAtOperand: true);
+    private static readonly ReadingCommand Awk = new("=Fv --field-separator= --assign=", EndsAtOperand: true,
+        Code: read => AwkProgram.Classify(read) != CodeEffect.Changes);
 
     public static (string Names, ReadingCommand Command)[] All { get; } =
     [
@@ -16,7 +17,7 @@ internal static class FileRows
         ("awk gawk mawk nawk", Awk),
         ("sed", new("nErsuz =el --quiet --silent --regexp-extended --null-data --separate --unbuffered --posix --sandbox --expression= "
             + "--line-length=",
-            Code: SedProgram.OnlyReads)),
+            Code: read => SedProgram.Classify(read) != CodeEffect.Changes)),
         // -o writes, --compress-program runs a program, and -T says where parts are kept.
         ("sort", new("bdfgiMhnRrVcCmsuz =ktS --ignore-leading-blanks --dictionary-order --ignore-case --general-numeric-sort --ignore-nonprinting "
             + "--month-sort --human-numeric-sort --numeric-sort --random-sort --reverse --version-sort --check? --merge --stable --unique "
@@ -35,13 +36,16 @@ internal static class FileRows
         ("find", new("*", Whole: FindExpression.OnlyReads)),
         ("tar", new("tvzjJaZ =fCX --list --verbose --gzip --bzip2 --xz --zstd --lzma --auto-compress --file= --directory= --exclude= "
             + "--exclude-from= --wildcards --full-time --numeric-owner --utc", Code: Lists)),
-        ("unzip", new("lvzZ1qp", Requires: "l v z Z p")),
+        // After the archive, even -l is the name of a member to extract.
+        ("unzip", new("lvzZ1qp", Requires: "l v z Z p", EndsAtOperand: true)),
         ("gzip gunzip xz", new("lv --list --verbose", Requires: "l --list")),
     ];
 
-    /// <summary><c>tar -tf x</c>, and <c>tar tf x</c> as it was written once.</summary>
-    private static bool Lists(ReadingArguments read) =>
-        read.Options.Exists(o => o.Name is "t" or "--list")
-        || (read.Options.Count == 0 && read.Operands.FirstOrDefault() is { Dynamic: false, Text: { Length: > 0 } letters }
-            && letters.Contains('t', StringComparison.Ordinal) && letters.All(c => c is 't' or 'v' or 'f' or 'z' or 'j' or 'J'));
+    /// <summary>A first argument without a dash is a cluster of old-style options, as in <c>tar tf x</c>.</summary>
+    private static bool Lists(ReadingArguments read)
+    {
+        var oldStyle = read.All is [{ Text: not ['-', ..] } first, ..] ? first : new ShellWord("");
+        return !oldStyle.Dynamic && oldStyle.Text.All(c => c is 't' or 'v' or 'f' or 'z' or 'j' or 'J')
+            && (oldStyle.Text.Contains('t', StringComparison.Ordinal) || read.Values("t", "--list").Any());
+    }
 }

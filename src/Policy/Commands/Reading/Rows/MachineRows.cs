@@ -51,7 +51,7 @@ internal static class MachineRows
         ("dpkg-query", new("lLsSWp =f --list --listfiles --status --search --show --showformat= --no-pager")),
         ("rpm", new("qailRVfcdp --query --all --info --list --changelog --file --requires --provides --whatprovides= --qf= --queryformat= --last",
             Requires: "q --query")),
-        ("apt apt-cache", new("aqi =n --installed --upgradable --all-versions --names-only",
+        ("apt apt-cache", new("aqin --installed --upgradable --all-versions --names-only",
             "list ...,show ...,search ...,policy ...,depends ...,rdepends ...,showpkg ...,madison ...")),
         ("yum dnf", new("qC --quiet --cacheonly --installed --available --updates --all",
             "list ...,info ...,repolist ...,check-update ...,provides ...,search ...,history,history list ...,history info ...")),

@@ -24,7 +24,8 @@ internal static class NetworkRows
         ("ethtool", new("iSkaglmTPcnxu --driver --statistics --show-features --show-ring --show-coalesce --show-channels", "*")),
         ("iptables ip6tables", new("nvLSx =t --list --list-rules --numeric --verbose --line-numbers --exact --table=", Requires: "L S --list "
             + "--list-rules")),
-        ("nft", new("nasyj", "list ...")),
+        // nft joins its operands and parses them as a script.
+        ("nft", new("nasyj", "list ...", Code: read => read.Operands.TrueForAll(o => o.Text.AsSpan().IndexOfAny(';', '\n') < 0))),
         ("ping ping6", new("n46qDOARL =cWwsiItM", Requires: "c")),
         ("nc", new("zvnu46 =w", Requires: "z")),
         ("curl", new(CurlRequest.Options, Code: CurlRequest.OnlyReads)),

@@ -33,7 +33,7 @@ internal static class ServiceRows
             + "--limit= --chunk-size= --request-timeout= --ignore-not-found --containers",
         "get ...,describe ...,logs ...,top ...,explain ...,version,cluster-info,api-resources,api-versions,events,rollout status ...,rollout "
             + "history ...,auth can-i ...,config current-context",
-        Code: read => !read.Operands.Exists(o => o.Text.Contains("secret", StringComparison.OrdinalIgnoreCase)));
+        Code: read => StartsWithItsVerb(read) && !read.Operands.Exists(o => o.Text.Contains("secret", StringComparison.OrdinalIgnoreCase)));
 
     public static (string Names, ReadingCommand Command)[] All { get; } =
     [
@@ -56,8 +56,29 @@ internal static class ServiceRows
             + "--always --dirty? --abbrev-ref --show-toplevel --patch --follow --no-ext-diff --no-textconv --max-count= --since= --until= "
             + "--after= --before= --author= --grep= --format= --pretty? --date= --abbrev-commit --abbrev?",
                         "status ...,log ...,diff ...,show ...,blame ...,describe ...,rev-parse ...,ls-files ...,ls-tree ...,shortlog "
-                            + "...,branch,tag,remote,remote show *,stash list,reflog,cat-file ...")),
+                            + "...,branch,tag,remote,remote show *,stash list,reflog,cat-file ...", Code: IsGitRead)),
     ];
+
+    /// <summary>In front of the verb, kubectl takes the word after any option for its value: <c>kubectl -p get patch</c> runs patch.</summary>
+    private static bool StartsWithItsVerb(ReadingArguments read)
+    {
+        var at = 0;
+        while (at < read.All.Count && read.All[at].Text is ['-', _, ..] option)
+            at += option.Contains('=', StringComparison.Ordinal) || option is [_, not '-', _, ..] ? 1 : 2;
+        return at < read.All.Count && read.All[at] == read.Operands[0];
+    }
+
+    /// <summary>Options differ between subcommands: <c>branch -C x</c> copies a branch, and <c>stash -a list</c> stashes a path.</summary>
+    private static bool IsGitRead(ReadingArguments read)
+    {
+        var after = read.All.SkipWhile(word => word != read.Operands[0]).Skip(1).ToList();
+        return !read.SeparateValues.Exists(value => value.Text.StartsWith("--ou", StringComparison.Ordinal)) && read.Operands[0].Text switch
+        {
+            "branch" => !after.Exists(word => word.Text is ['-', not '-', ..] && word.Text.Contains('C', StringComparison.Ordinal)),
+            "stash" => after is [{ Text: "list" }, ..],
+            _ => true,
+        };
+    }
 
     private static bool SqlReads(ReadingArguments read, IEnumerable<ShellWord> texts)
     {

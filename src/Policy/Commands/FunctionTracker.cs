@@ -1,0 +1,147 @@
+namespace Cavra.Actors.Commands;
+
+/// <summary>The functions that are certain to be defined where a command stands, and the outermost function that contains it.</summary>
+internal sealed record FunctionScope(ImmutableHashSet<string> Defined, string? Owner);
+
+/// <summary>
+/// Follows the structure of a script to decide which names are functions. A definition counts from its end to the end of its block, and only if it
+/// runs unconditionally in the same shell. Everywhere else the name starts the program of that name.
+/// </summary>
+internal sealed class FunctionTracker(bool isBash)
+{
+    private readonly Stack<Block> _blocks = new();
+
+    // For top-level definitions: how many commands of the script come before them.
+    private readonly Dictionary<string, int> _topLevel = new(StringComparer.Ordinal);
+
+    // After an expansion error bash drops the rest of the line. Later lines cannot rely on a definition that follows a command on its line.
+    private readonly List<string> _untilLineEnd = [];
+    private Definition? _awaitingBody;
+    private Definition? _awaitingSeparator;
+    private int _wordsInLine;
+    private bool _isChained;
+    private bool _hasWords;
+    private bool _isBroken;
+
+    public FunctionScope Scope { get; private set; } = new([], null);
+
+    /// <summary>Notes a word or redirection that is not the start of a function body.</summary>
+    public void NoteWord()
+    {
+        (_awaitingBody, _hasWords) = (null, true);
+        _wordsInLine += Scope.Owner is null ? 1 : 0;
+    }
+
+    /// <summary>Notes the header of a definition, which consists of <paramref name="words"/> words.</summary>
+    public void NoteDefinition(string name, int words)
+    {
+        _wordsInLine -= Scope.Owner is null ? words : 0;
+        var isName = name.Length > 0 && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or ':' or '.');
+        _awaitingBody = isName ? new Definition(name, IsUnconditional: !_isChained, FollowsCommand: isBash && _wordsInLine > 0) : null;
+    }
+
+    /// <summary>Notes a reserved word. <paramref name="hasPrefix"/>: something precedes it, so a shell may read it as an ordinary word.</summary>
+    public void NoteKeyword(string word, bool hasPrefix)
+    {
+        if (word is "{" or "if" or "while" or "until" or "for" or "select")
+            Open(word switch { "{" => "}", "if" => "fi", _ => "done" });
+        else if (word is "}" or "fi" or "done")
+            Close(word);
+        else if (word is "then" or "elif" or "else" or "do")
+            Scope = Scope with { Defined = _blocks.Peek().Inner.Defined };
+        _isBroken |= hasPrefix && word is "}" or "fi" or "done";
+    }
+
+    public void Open(string closer)
+    {
+        var inner = _awaitingBody is { } body ? new FunctionScope(Scope.Defined.Add(body.Name), Scope.Owner ?? body.Name) : Scope;
+        _blocks.Push(new Block(closer, Scope, inner, _awaitingBody, _isChained));
+        (Scope, _awaitingBody, _awaitingSeparator, _isChained) = (inner, null, null, false);
+    }
+
+    public void Close(string closer)
+    {
+        if (_blocks.Peek().Closer != closer)
+        {
+            _isBroken = true;
+            return;
+        }
+
+        var block = _blocks.Pop();
+        (Scope, _awaitingBody, _awaitingSeparator, _isChained, _hasWords) = (block.Outer, null, block.Defines, block.WasChained, true);
+    }
+
+    /// <summary>Notes a separator by its first character. <paramref name="isDoubled"/> marks <c>&amp;&amp;</c> and <c>||</c>.</summary>
+    public void NoteSeparator(char separator, bool isDoubled, int commands)
+    {
+        // Before a pipe or an ampersand, the definition happens in a subshell.
+        if (_awaitingSeparator is { IsUnconditional: true } definition && separator is ';' or '\n')
+            Define(definition, commands);
+        _isChained = separator == '|' || (separator == '&' && isDoubled) || (separator == '\n' && _isChained && !_hasWords);
+        (_awaitingSeparator, _awaitingBody, _hasWords) = (null, separator == '\n' ? _awaitingBody : null, false);
+        if (separator != '\n' || _blocks.Count > 1 || _isChained || _awaitingBody is not null)
+            return;
+        Scope = Scope with { Defined = Scope.Defined.Except(_untilLineEnd) };
+        _untilLineEnd.Clear();
+        _wordsInLine = 0;
+    }
+
+    /// <summary>
+    /// Returns the commands with their final scopes. A function body also sees the top-level functions that are defined before its first call.
+    /// </summary>
+    public IReadOnlyList<ScriptCommand> Resolve(List<ScriptCommand> commands, bool isParsed)
+    {
+        if (_isBroken || !isParsed || _blocks.Count > 0)
+            return commands.ConvertAll(c => c with { Scope = new FunctionScope([], null) });
+        var firstCalls = FindFirstCalls(commands);
+        return commands.ConvertAll(command =>
+            command is { Scope.Owner: { } owner, Words: [var name, ..] } && _topLevel.TryGetValue(name.Text, out var definedAt)
+            && definedAt <= firstCalls.GetValueOrDefault(owner, int.MaxValue)
+                ? command with { Scope = command.Scope with { Defined = command.Scope.Defined.Add(name.Text) } }
+                : command);
+    }
+
+    private void Define(Definition definition, int commands)
+    {
+        Scope = Scope with { Defined = Scope.Defined.Add(definition.Name) };
+        if (_blocks.Count == 1 && definition.FollowsCommand)
+            _untilLineEnd.Add(definition.Name);
+        else if (_blocks.Count == 1)
+            _topLevel.TryAdd(definition.Name, commands);
+    }
+
+    /// <summary>Finds, for each function, the index of the first top-level command that can lead to it.</summary>
+    private static Dictionary<string, int> FindFirstCalls(List<ScriptCommand> commands)
+    {
+        var bodies = commands.Where(c => c.Scope.Owner is not null).ToLookup(c => c.Scope.Owner!, StringComparer.Ordinal);
+        var firstCalls = new Dictionary<string, int>(StringComparer.Ordinal);
+        // Bash calls this function by itself.
+        var pending = new Stack<string>(["command_not_found_handle"]);
+        for (var index = 0; index < commands.Count && bodies.Count > 0; index++)
+        {
+            if (commands[index].Scope.Owner is null)
+                PushCalls(commands[index]);
+            while (pending.TryPop(out var name))
+            {
+                foreach (var command in firstCalls.TryAdd(name, index) ? bodies[name] : [])
+                    PushCalls(command);
+            }
+        }
+
+        return firstCalls;
+
+        void PushCalls(ScriptCommand command)
+        {
+            // A trap can call the functions that it names from here on.
+            var setsTrap = command.Words.Take(3).Any(w => w.Text == "trap");
+            foreach (var name in setsTrap
+                ? bodies.Select(b => b.Key).Where(key => command.Words.Any(w => w.Text.Contains(key, StringComparison.Ordinal)))
+                : command.Words.Take(1).Select(w => w.Text))
+                pending.Push(name);
+        }
+    }
+
+    private sealed record Definition(string Name, bool IsUnconditional, bool FollowsCommand);
+
+    private sealed record Block(string Closer, FunctionScope Outer, FunctionScope Inner, Definition? Defines, bool WasChained);
+}

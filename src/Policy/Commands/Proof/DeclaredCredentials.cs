@@ -1,0 +1,30 @@
+using Cavra.Actors.Sessions;
+using Cavra.Actors.StepConnectors;
+
+namespace Cavra.Actors.Commands.Proof;
+
+/// <summary>How the credentials that a step declares appear to its command.</summary>
+/// <param name="Files">Their paths. A step on inventory hosts has none.</param>
+/// <param name="Variables">The environment variables that hold them.</param>
+internal sealed record DeclaredCredentials(ImmutableArray<string> Files, ImmutableArray<string> Variables)
+{
+    private const string KubeconfigOption = "--kubeconfig";
+
+    public static readonly DeclaredCredentials None = new([], []);
+
+    public static DeclaredCredentials Create(ImmutableArray<CredentialUse> uses, bool isOnHosts) => uses.IsDefaultOrEmpty ? None : new(
+        isOnHosts ? [] : [.. uses.Select(use => $"{ConnectorLaunch.Credentials}/{use.Id}")],
+        [.. uses.Select(use => use.Env).OfType<string>()]);
+
+    public bool IsDeclaredFile(ShellWord path) => !path.Dynamic && Files.Contains(path.Text);
+
+    /// <summary>Whether the command names a kubeconfig other than a declared credential. Such a file can make kubectl start any program.</summary>
+    public bool HasUndeclaredKubeconfig(string program, IReadOnlyList<ShellWord> arguments) =>
+        program is "kubectl" or "oc" && arguments.Index().Any(argument => argument.Item.Text switch
+        {
+            KubeconfigOption => argument.Index + 1 == arguments.Count || !IsDeclaredFile(arguments[argument.Index + 1]),
+            var text when text.StartsWith(KubeconfigOption + "=", StringComparison.Ordinal) =>
+                !IsDeclaredFile(argument.Item with { Text = text[(KubeconfigOption.Length + 1)..] }),
+            _ => false,
+        });
+}

@@ -1,0 +1,51 @@
+using System.Collections.Frozen;
+using Cavra.Actors.Commands.Proof.Rules;
+using Cavra.Actors.Commands.Reading;
+
+namespace Cavra.Actors.Commands.Proof;
+
+/// <summary>
+/// The programs that a read-only step may start. A call must fit both its rule here and its row in <see cref="ReadingCommands"/>, which defines
+/// the wider scope of <c>reads: true</c> in the allow-list.
+/// </summary>
+internal static class ProgramRules
+{
+    /// <summary>Programs that have no option or operand that writes, sends data or starts a program.</summary>
+    public static readonly FrozenSet<string> WithAnyArguments = (
+        "cat tac head tail nl fold od hexdump hd strings wc cut tr comm cmp paste join rev column tsort expand unexpand fmt numfmt factor "
+        + "grep egrep fgrep zcat jq base64 base32 cksum sum md5sum sha1sum sha224sum sha256sum sha384sum sha512sum b2sum "
+        + "ls dir vdir stat df du basename dirname readlink realpath getfacl getcap lsattr namei which whereis "
+        + "echo true false expr seq yes sleep pwd printenv "
+        + "ps free uptime id groups whoami who w users last lastb uname arch nproc hostid locale tty logname pgrep pidof pstree "
+        + "lsblk lscpu lsmem lsmod lsusb lslocks lsns lsipc ipcs findmnt vmstat iostat mpstat netstat systemd-detect-virt pg_isready host"
+    ).Split(' ').ToFrozenSet(StringComparer.Ordinal);
+
+    /// <summary>The rules of all other programs.</summary>
+    public static readonly FrozenDictionary<string, ProgramRule> All = FileRules.All
+        .Concat(MachineRules.All).Concat(NetworkRules.All).Concat(ServiceRules.All)
+        .SelectMany(row => row.Names.Split(' ').Select(name => KeyValuePair.Create(name, row.Rule)))
+        .ToFrozenDictionary(StringComparer.Ordinal);
+
+    public static bool Knows(string program) => All.ContainsKey(program);
+
+    public static bool TakesAnyArguments(string program) => WithAnyArguments.Contains(program);
+
+    /// <summary>Whether the call only reads. For a wrapper, <paramref name="inner"/> holds the wrapped command, which the caller must check.</summary>
+    public static bool Accepts(string program, IReadOnlyList<ShellWord> arguments, bool hasInput, out IReadOnlyList<ShellWord> inner)
+    {
+        inner = [];
+        return TakesAnyArguments(program)
+            || (All.TryGetValue(program, out var rule) && ReadingCommands.OnlyReads(program, arguments, out _)
+                && rule.Accepts(arguments, hasInput, out inner));
+    }
+
+    /// <summary>Creates rules that use each program's row in <see cref="ReadingCommands"/>, optionally with a further check.</summary>
+    public static IEnumerable<(string Names, ProgramRule Rule)> FromRows(string names, bool usesGetopt, Func<ReadingArguments, bool>? code = null) =>
+        names.Split(' ').Select(name => (name, new ProgramRule(ReadingCommands.GetRow(name) with { Code = code }, usesGetopt)));
+
+    public static bool AreKnown(IEnumerable<ShellWord> words) => words.All(word => !word.Dynamic);
+
+    /// <summary>Whether the word is a constant name without separators that a program could interpret.</summary>
+    public static bool IsPlainName(ShellWord word) =>
+        word is { Dynamic: false, Text: [not ('.' or '-'), ..] } && word.Text.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.' or '@');
+}

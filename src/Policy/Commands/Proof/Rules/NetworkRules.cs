@@ -1,0 +1,56 @@
+using Cavra.Actors.Commands.Reading;
+using static Cavra.Actors.Commands.Proof.ProgramRule;
+using static Cavra.Actors.Commands.Proof.ProgramRules;
+
+namespace Cavra.Actors.Commands.Proof.Rules;
+
+/// <summary>Proof rules for programs that show the network or query other machines.</summary>
+internal static class NetworkRules
+{
+    // Without a scheme, curl picks the protocol from these host name prefixes.
+    private static readonly string[] GuessedProtocols = ["dict.", "ftp.", "imap.", "ldap.", "pop3.", "smtp."];
+
+    public static (string Names, ProgramRule Rule)[] All { get; } =
+    [
+        .. FromRows("ss ping ping6", usesGetopt: true),
+        .. FromRows("route arp ethtool iptables ip6tables chronyc ntpq apachectl apache2ctl httpd", usesGetopt: false),
+        .. FromRows("ip ifconfig", usesGetopt: false).Select(row => (row.Names, row.Rule.StopAtOperand())),
+        // nft joins its operands and parses them as a script.
+        .. FromRows("nft", usesGetopt: false, read => read.Operands.TrueForAll(IsPlainName)),
+        // A UDP probe sends data.
+        .. FromRows("nc", usesGetopt: false, read => !read.Values("u").Any()),
+        .. FromRows("curl", usesGetopt: true, IsPlainRequest),
+        // A configuration file can load code, so only the machine's own files count.
+        .. FromRows("nginx", usesGetopt: false, read => read.Values("c", "p").All(IsSystemConfiguration)),
+        // haproxy reads only the first letter of an option, so -Vc would start the proxy.
+        ("haproxy", Custom("-c -v -vv -V -f=", "", read => read.Values("-c", "-v", "-vv").Any() && read.Values("-f").All(IsSystemConfiguration))),
+        // -f sends the lines of a file, and +opcode and +ednsopt send more than a query.
+        ("dig", Custom("46ru =xtpcq", code: read => read.Operands.TrueForAll(o => o.Text is not ['+', ..] || IsPlainDigOption(o)))),
+        ("nslookup", Custom("-type? -query? -querytype? -port? -timeout? -retry? -debug") with { SendsInput = true }),
+        ("traceroute traceroute6", Custom("46nITU =mpqwfis")),
+        ("tracepath", Custom("46nb =mpl")),
+    ];
+
+    private static bool IsPlainDigOption(ShellWord option) => !option.Dynamic
+        && option.Text[(option.Text.StartsWith("+no", StringComparison.Ordinal) ? 3 : 1)..].Split('=')[0] is "short" or "all" or "answer"
+            or "authority" or "additional" or "question" or "comments" or "stats" or "cmd" or "trace" or "tcp" or "time" or "timeout" or "tries"
+            or "retry" or "search" or "recurse" or "dnssec" or "multiline" or "ttlid" or "nssearch";
+
+    private static bool IsSystemConfiguration(ShellWord path) =>
+        path is { Dynamic: false, Text: ['/', 'e', 't', 'c', '/', ..] } && !path.Text.Contains("..", StringComparison.Ordinal);
+
+    /// <summary>A line break in a header would add a second request, or a command for a server that does not speak HTTP.</summary>
+    private static bool IsPlainRequest(ReadingArguments read) =>
+        read.Values("H", "--header").All(IsPlainHeader)
+        && read.Values("A", "e", "--user-agent").All(IsSingleLine)
+        && !read.Operands.Exists(url => Array.Exists(GuessedProtocols, p => url.Text.StartsWith(p, StringComparison.OrdinalIgnoreCase)));
+
+    private static bool IsPlainHeader(ShellWord header) =>
+        IsSingleLine(header) && header.Text.Split(':', 2) is [var name, var value] && IsPlainName(new ShellWord(name))
+        && (header.Dynamic || value.Trim().Length > 0)
+        // X-HTTP-Method-Override turns a GET into another method.
+        && !name.Contains("method", StringComparison.OrdinalIgnoreCase);
+
+    private static bool IsSingleLine(ShellWord value) =>
+        (!value.Dynamic || value.Uses == WordExpander.Credential) && !value.Text.Any(char.IsControl);
+}

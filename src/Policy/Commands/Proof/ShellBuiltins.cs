@@ -1,0 +1,63 @@
+using System.Collections.Frozen;
+
+namespace Cavra.Actors.Commands.Proof;
+
+/// <summary>The shell builtins that a read-only script may use, and their arguments. The parser handles export, read and unset.</summary>
+internal static class ShellBuiltins
+{
+    /// <summary>Builtins and keywords that can change what later words of the script mean.</summary>
+    private static readonly FrozenSet<string> Stateful = (
+        ". alias bind break builtin command compgen complete continue coproc declare enable eval exec exit export fc function getopts hash "
+        + "history jobs let local mapfile printf read readarray readonly return select set shift shopt source test [ trap typeset unalias unset wait"
+    ).Split(' ').ToFrozenSet(StringComparer.Ordinal);
+
+    public static bool ChangesShell(string name) => Stateful.Contains(name);
+
+    /// <summary>Whether a builtin only reads with these arguments. Returns null for a name that has no rule here.</summary>
+    public static bool? Accepts(string name, IReadOnlyList<ShellWord> arguments) => name switch
+    {
+        ":" or "cd" or "type" => true,
+        "wait" or "times" => arguments.Count == 0,
+        "exit" => arguments is [] or [{ Splits: false }],
+        "break" or "continue" => arguments is [] or [{ Dynamic: false, Text: "1" or "2" or "3" }],
+        "umask" => arguments.All(a => !a.Dynamic),
+        "set" => AcceptsSet(arguments),
+        "printf" => AcceptsPrintf(arguments),
+        "test" or "[" => AcceptsTest(arguments),
+        _ => null,
+    };
+
+    /// <summary>Not <c>-a</c> or <c>-k</c>, which export variables, and no positional parameters.</summary>
+    private static bool AcceptsSet(IReadOnlyList<ShellWord> arguments)
+    {
+        for (var i = 0; i < arguments.Count; i++)
+        {
+            if (arguments[i] is not { Dynamic: false, Text: ['-' or '+', _, ..] text })
+                return false;
+            var hasName = text[^1] == 'o';
+            if (text[1..^(hasName ? 1 : 0)].Any(c => c is not ('e' or 'u' or 'x' or 'v' or 'f' or 'E')))
+                return false;
+            if (hasName && (++i == arguments.Count
+                || arguments[i] is not { Dynamic: false, Text: "errexit" or "nounset" or "pipefail" or "xtrace" or "noglob" or "errtrace" }))
+                return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>In bash, <c>-v NAME</c> and the conversion <c>%n</c> assign variables.</summary>
+    private static bool AcceptsPrintf(IReadOnlyList<ShellWord> arguments)
+    {
+        var words = arguments is [{ Dynamic: false, Text: "--" }, ..] ? [.. arguments.Skip(1)] : arguments;
+        if (words is not [{ Splits: false } format, ..] || (words.Count == arguments.Count && ProgramRule.MayBeOption(format)))
+            return false;
+        return format.Dynamic ? words.Count == 1
+            : !format.Text.Split('%').Skip(1).Any(rest => rest.TrimStart("#'-+ 0123456789.*hjlLtz".ToCharArray()).StartsWith('n'));
+    }
+
+    /// <summary>In bash, <c>-v 'a[$(cmd)]'</c> evaluates the subscript.</summary>
+    private static bool AcceptsTest(IReadOnlyList<ShellWord> arguments) =>
+        !arguments.Any(a => a.Splits) && !arguments.Zip(arguments.Skip(1)).Any(pair =>
+            (pair.First.Dynamic ? "-v".StartsWith(pair.First.Text, StringComparison.Ordinal) : pair.First.Text == "-v")
+            && (pair.Second.Dynamic || pair.Second.Text.Contains('[', StringComparison.Ordinal)));
+}

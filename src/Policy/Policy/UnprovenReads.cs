@@ -1,0 +1,49 @@
+using Cavra.Actors.Commands;
+using Cavra.Actors.Commands.Proof;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Policy;
+
+/// <summary>
+/// Finds commands that an allow-list entry with <c>reads: true</c> admits as they are written, but that are not proven to only read. They stay
+/// startable, and a person approves them. This belongs to the gate and not to the verdict, so that workers still accept stored plans.
+/// </summary>
+internal static class UnprovenReads
+{
+    /// <summary>The rule of a gate that asks for this reason.</summary>
+    public const string Rule = "gate.unproven-read";
+
+    /// <summary>Returns why a person must approve the step or its rollback, or null.</summary>
+    public static RuleHit? FindObstacle(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
+        !EnvironmentProfiles.Of(profile).AllowListOnly ? null
+        : FindReason(PolicyQuestion.Of(step, profile), data) is { } reason ? CreateHit($"Step {step.Number}", reason)
+        : PolicyQuestion.OfRollback(step, profile) is { } rollback && FindReason(rollback, data) is { } other
+            ? CreateHit($"The rollback of step {step.Number}", other)
+        : null;
+
+    /// <summary>Explains why a step that looks like a read is not proven to be one. Returns null for other steps.</summary>
+    public static RuleHit? Explain(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
+        ReadingProof.NeedsNoRollback(step, profile, data) && PolicyQuestion.Of(step, profile) is var question
+        && ReadOnlyProof.Check(question.Command, question.Credentials).Obstacle is { } reason && !question.IsAsAnother
+            ? CreateHit($"Step {step.Number}", reason)
+            : null;
+
+    private static RuleHit CreateHit(string subject, string reason) => new(Rule, $"{subject} is not proven to only read: {reason}.");
+
+    private static string? FindReason(PolicyQuestion question, PolicyData data)
+    {
+        var reading = CommandAnalyzer.Analyze(question).Commands.Where(c => c is { Reads: true, IsFunction: false }).ToList();
+        var limited = reading.Where(c => IsLimitedToReads(c, question, data)).Select(c => c.Program).Distinct(StringComparer.Ordinal).ToList();
+        if (limited.Count == 0)
+            return null;
+        // The rest of the script may change things, as far as other entries allow that.
+        var proof = ReadOnlyProof.Check(question.Command, question.Credentials);
+        return limited.Exists(program => proof.Programs.Count(p => p == program) < reading.Count(c => c.Program == program))
+            ? proof.Obstacle ?? "it starts a program indirectly"
+            : null;
+    }
+
+    private static bool IsLimitedToReads(FoundCommand command, PolicyQuestion question, PolicyData data) =>
+        data.Allow.Where(entry => RuleMatching.Allows(data, entry, question, command)).ToList() is { Count: > 0 } entries
+        && entries.TrueForAll(entry => entry.Reads);
+}

@@ -1,0 +1,23 @@
+namespace Cavra.Actors.Policy;
+
+/// <summary>An unchanged policy file of an earlier release gives the verdicts that the release's own table of cases expects.</summary>
+public sealed class EarlierPolicyTests
+{
+    [Theory]
+    [InlineData("6e0db432")]
+    [InlineData("bbfbe69c")]
+    public void CasesOfARelease_JudgedByItsPolicy_KeepTheirVerdicts(string release)
+    {
+        var data = PolicyData.Load(Read("data.yaml"), out _).ShouldNotBeNull();
+        var rows = PolicyCases.Read(Read("cases.yaml"), out _).ShouldNotBeNull();
+
+        var mismatches = rows.SelectMany(row => PolicyCases.Columns.Zip(row.Verdicts)
+            .Select(column => row.Judge(column.First, data).Mismatch(row, column.Second) is { } text ? $"line {row.Line}: {text}" : null));
+
+        rows.Length.ShouldBeGreaterThan(400);
+        // The one intended difference: since bbfbe69c, policy denies network access under prod-critical, whose sandbox never had any.
+        mismatches.OfType<string>().Where(text => !text.Contains("gives no step on the worker the network", StringComparison.Ordinal)).ShouldBeEmpty();
+
+        string Read(string name) => File.ReadAllText(Repository.File("tests", "Stored", "policies", release, name));
+    }
+}
