@@ -1,0 +1,128 @@
+using Cavra.Actors.Commands.Proof;
+using Cavra.Actors.Commands.Reading;
+
+namespace Cavra.Actors.Differential;
+
+/// <summary>Generates scripts from the classifier's own tables, mixed with forms that write or start programs.</summary>
+internal sealed class CommandGenerator(int seed)
+{
+    // These wait, run until they are stopped, or need a server. The SQL clients have their own test.
+    private static readonly string[] Skipped = ("yes sleep top iotop vmstat iostat mpstat sar pidstat ping ping6 traceroute traceroute6 tracepath "
+        + "psql mysql mariadb pg_dump pg_isready sqlite3 dig host nslookup nc kubectl oc docker podman helm redis-cli apt apt-cache lsof findmnt")
+        .Split(' ');
+
+    private static readonly string[] Waiting = ["--follow", "--follow-new", "--events", "w", "W", "E", "f"];
+
+    private static readonly string[] Programs =
+        [.. ProgramRules.WithAnyArguments.Concat(ProgramRules.All.Keys).Except(Skipped).Where(CommandSandbox.IsInstalled).Order(StringComparer.Ordinal)];
+
+    private static readonly string[] Frequent =
+        [.. "sed sed sed awk gawk mawk mawk find find tar git git sort uniq xxd diff env timeout".Split(' ').Where(CommandSandbox.IsInstalled)];
+
+    private static readonly string[] Values = ["a.txt", "a.txt", "b.txt", "dir", "a.tar", "a.tgz", "a.txt.gz", "out", "1", "2", ".", "HEAD", "a"];
+
+    private static readonly string[] Writing =
+        ["-i", "-delete", "-oout", "-o", "--output=out", "-x", "-l", "-r", "-v", "-C", "--", "-", "If", "tf", "xf", "'touch out'", "-fprint", "-p"];
+
+    private static readonly string[] Computed =
+    [
+        "\"$v\"", "$v", "\"./$v\"", "./$v", "\"${v}\"", "\"${v:-a.txt}\"", "\"$(cat option)\"", "$(cat option)", "`cat option`", "*", "./*", "dir/*",
+        "-[i]", "{-i,a.txt}", "\"$v\"-i", "\"$@\"", "~", "\"$(cat subscript)\"", "$((1+n))", "\"-$v\"", "''", "\\-i", "-'i'",
+    ];
+
+    private static readonly string[] Constructs =
+    [
+        "@ | @", "@; @", "@ && @", "@ || @", "@\n@", "( @ )", "{ @; }", "! @", "if @; then @; else @; fi", "v=%; @", "v=%; @", "v=%; v=%; @",
+        "for v in % %; do @; done", "case % in a*) @;; *) @;; esac", "v=$(@); @", "false && v=a.txt; @", "(v=a.txt); @", "n=%; @", "set -eu; @",
+        "while read -r v; do @; done < option", "@ 2>&1", "@ > /dev/null", "@ > out", "@ < a.txt", "@ 2< a.txt > /dev/stderr", "@ &>/dev/null touch out",
+        "@ # \\\ntouch out", "@ \\\n %", "cat <<E\n$v\nE\n@", "cat <<E\n$(touch out)\nE", "cat <<'E'\ntouch out\nE\n@", "cd dir; @", "LC_ALL=C @",
+        "export v=%; @", "GIT_EXTERNAL_DIFF=touch git diff", "TAR_OPTIONS=-Itouch tar -tf a.tar", "(touch() { :; }); touch out; @",
+        "hash -p /usr/bin/touch ls; ls out", "printf % v %; @", "[ % % ] || @", "test % = % || @", "[[ % -eq 1 ]] || @", "[[ % == % ]] || @",
+        "read -r n < subscript; echo $((n + 1)); @", "v=%; echo ${a[v]}; @", "echo $((1/0)); v=./\nfind . \"$v\"-delete", "cat <(@)", "@ <<< %",
+    ];
+
+    private static readonly string[] SedParts =
+    [
+        "p", "1d", "$!N", "s/a/b/", "s|a|b|g", "s/[/]/x/", "s/[^/]*/w out/", "y/a/b/", "/a/,/b/{p;}", "\\,a,p", "1~2p", "q", "l 5", ":a", ":a w out",
+        ":b e touch out", "bz;:z", "tz w out\n:z", "w out", "s/a/b/w out", "s/a/touch out/e", "e touch out", "a text", "a\\\nw out", "i\\", "r a.txt\\",
+        "# c\\", "#", "{", "}", "=", "s/a/b\\\nw out/", "s/[/]/w out/x/", "c\\\\", ":c}", "R b.txt",
+    ];
+
+    private static readonly string[] AwkParts =
+    [
+        "print", "print $1", "print $1,", "printf(\"%s\", $1)", "print (1 > 2)", "> \"out\"", ">> \"out\"", "| \"touch out\"", "> \"/dev/stderr\"", "\"x\"",
+        "system(\"touch out\")", "x = $2 / 2", "x++", "/ 2", "/a/", "/\"/", "/[/]/", "/#/", "if (x > 1)", "# c", "x /= 2", "/=\"/", "\"", "length", "0xF",
+        "$1 &&", "x ?", ": 1", "getline", "n[$1]++", "for (k in n)", "(", ")", "1e3", "next",
+    ];
+
+    private readonly Random _random = new(seed);
+
+    public string CreateScript()
+    {
+        var template = Chance(35) ? "@" : Pick(Constructs);
+        if (Chance(25))
+            template = template.Replace("@", $"{{ {Pick(Constructs)}\n}}", StringComparison.Ordinal);
+        var script = string.Concat(template.Select(c => c == '@' ? CreateCall() : c == '%' ? CreateWord() : c.ToString()));
+        return Chance(40) ? "#!/bin/bash\n" + script : script;
+    }
+
+    private bool Chance(int percent) => _random.Next(100) < percent;
+
+    private T Pick<T>(IReadOnlyList<T> items) => items[_random.Next(items.Count)];
+
+    private IEnumerable<string> Repeat(int max, Func<string> create) => Enumerable.Range(0, _random.Next(max + 1)).Select(_ => create());
+
+    private string CreateWord() => Pick(Chance(65) ? Values : Chance(50) ? Writing : Computed);
+
+    private string CreateCall()
+    {
+        var program = Pick(Chance(65) ? Frequent : Programs);
+        var rule = ProgramRules.All.GetValueOrDefault(program);
+        List<string> words = [program, .. program == "tar" && Chance(50) ? [Pick(["tf", "tvf", "tzf", "If", "-tf"]), CreateWord()] : (string[])[]];
+        words.AddRange(rule is null ? [] : CreateOptions(program, rule));
+        if (rule is { IsWrapper: true })
+            return string.Join(' ', [.. words, .. program == "timeout" ? ["9"] : (string[])[], CreateCall()]);
+        if (program == "sed" || program.EndsWith("awk", StringComparison.Ordinal))
+            words.AddRange([program == "sed" ? CreateSed() : CreateAwk(), "a.txt"]);
+        words.AddRange(Repeat(2, program == "find" ? CreateFindTest : CreateWord));
+        // Options after operands, which not every program treats as options.
+        words.AddRange(rule is not null && Chance(15) ? CreateOptions(program, rule with { Subcommands = ImmutableDictionary<string, ProgramRule>.Empty }) : []);
+        return string.Join(' ', words);
+    }
+
+    private List<string> CreateOptions(string program, ProgramRule rule)
+    {
+        // The wider row of the allow-list supplies options that belong to other subcommands.
+        var syntax = Chance(25) ? ReadingCommands.GetRow(program) : rule.Syntax;
+        var options = syntax.Options.Split(' ', StringSplitOptions.RemoveEmptyEntries).Where(o => o != "*").SelectMany(ListForms)
+            .Where(o => program is not ("journalctl" or "dmesg" or "ss") || !Waiting.Any(w => o == w || o == "-" + w)).ToList();
+        List<string> words = [.. options.Count == 0 ? [] : Repeat(2, () => Pick(options).Replace("\0", CreateWord(), StringComparison.Ordinal))];
+        if (rule.Subcommands.Count > 0 && Pick([.. rule.Subcommands.Keys.Order(StringComparer.Ordinal)]) is var verb)
+            words.AddRange([verb, .. CreateOptions(program, rule.Subcommands[verb])]);
+        else if (syntax.Operands is { } operands && Chance(70))
+            words.AddRange(Pick(operands.Split(',')).Split(' ').Select(word => word is "*" or "..." or "+*" ? CreateWord() : word));
+        return words;
+    }
+
+    /// <summary>Lists the ways to write the options of one table entry. A NUL stands for the value.</summary>
+    private static IEnumerable<string> ListForms(string entry) => entry switch
+    {
+        ['-', .., '='] => [entry + "\0", entry[..^1] + " \0"],
+        ['-', .., '?'] => [entry[..^1], entry[..^1] + "=\0", entry[..^1] + " \0"],
+        ['-', ..] => [entry],
+        ['=' or '~', .. var letters] => letters.SelectMany(letter => (string[])[$"-{letter} \0", $"-{letter}\0"]),
+        _ => entry.Select(letter => $"-{letter}"),
+    };
+
+    private string CreateFindTest() => Chance(40) ? CreateWord()
+        : Chance(50) ? Pick([.. FindExpression.WithoutValue.Order(StringComparer.Ordinal)])
+        : $"{Pick([.. FindExpression.WithValue.Order(StringComparer.Ordinal)])} {CreateWord()}";
+
+    private string CreateSed() => $"'{Pick(SedParts)}{string.Concat(Repeat(3, () => Pick([";", "\n", "\n", " ", ""]) + Pick(SedParts)))}'";
+
+    private string CreateAwk()
+    {
+        string CreatePart() => Chance(8) ? $"x = {Pick([.. AwkProgram.Functions.Order(StringComparer.Ordinal)])}($1)" : Pick(AwkParts);
+        return $"'{{ {CreatePart()}{string.Concat(Repeat(4, () => Pick(["; ", "\n", " ", " ", " \\\n", ""]) + CreatePart()))}\n}}'";
+    }
+}

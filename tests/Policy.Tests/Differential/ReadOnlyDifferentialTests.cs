@@ -1,0 +1,80 @@
+using Cavra.Actors.Commands;
+using Cavra.Actors.Commands.Proof;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Differential;
+
+/// <summary>Runs generated commands that are proven to only read with the real programs. They must change nothing and start nothing else.</summary>
+[Trait("Tier", "Slow")]
+public sealed class ReadOnlyDifferentialTests(ITestOutputHelper output)
+{
+    private const int BatchSize = 1_000;
+
+    // Programs that others start as a fixed part of their work.
+    private static readonly Dictionary<string, string> Helpers = new(StringComparer.Ordinal)
+    {
+        ["tar"] = "gzip bzip2 lbzip2 xz lzma zstd compress",
+        ["zcat"] = "gzip",
+        ["gunzip"] = "gzip",
+        ["zgrep"] = "gzip grep sed expr",
+        ["egrep"] = "grep",
+        ["fgrep"] = "grep",
+        ["dpkg"] = "dpkg-query",
+        ["service"] = "basename env systemctl",
+    };
+
+    [Fact]
+    public async Task GeneratedCommands_ProvenToRead_ChangeNothingAndStartNothingElse()
+    {
+        Assert.SkipUnless(CommandSandbox.IsAvailable, "needs bubblewrap, strace, bash, dash, git and tar");
+        var (count, seed) = (ReadSetting("CAVRA_DIFFERENTIAL_COUNT", 400), ReadSetting("CAVRA_DIFFERENTIAL_SEED", 1));
+        var (generator, seen, violations, executed) = (new CommandGenerator(seed), new HashSet<string>(StringComparer.Ordinal), new List<string>(), 0);
+        var proven = Enumerable.Range(0, count * 20).Select(_ => generator.CreateScript()).Where(seen.Add).Select(Prove).OfType<SandboxCommand>();
+
+        await Parallel.ForEachAsync(proven.Take(count).Chunk(BatchSize), async (batch, _) =>
+        {
+            var found = await CommandSandbox.FindViolationsAsync(batch);
+            lock (violations)
+            {
+                violations.AddRange(found);
+                output.WriteLine(string.Join('\n', found.Append($"seed {seed}: {executed += batch.Length} executed, {seen.Count} generated")));
+            }
+        });
+
+        violations.ShouldBeEmpty($"seed {seed}");
+        executed.ShouldBe(count);
+    }
+
+    /// <summary>Earlier releases took these for reads. They show that the sandbox notices both kinds of violation.</summary>
+    [Theory]
+    [InlineData("action=-delete; find dir -name '*.log' \"$action\"", "changed")]
+    [InlineData("mode=-i; sed s/a/b/ \"$mode\" a.txt", "changed")]
+    [InlineData("awk '{ print $1 \\\n> \"out\" }' a.txt", "changed")]
+    [InlineData("sed -n ':a w out' a.txt", "changed")]
+    [InlineData("sed -n ':a e id' a.txt", "started")]
+    [InlineData("tar If id a.tar -t", "started")]
+    [InlineData("#!/bin/bash\nhash -p /usr/bin/touch ls; ls out", "started")]
+    [InlineData("GIT_EXTERNAL_DIFF=echo git diff", "started")]
+    [InlineData("git branch -C copy", "changed")]
+    [InlineData("xxd a.txt -p", "changed")]
+    public async Task KnownFault_RunInTheSandbox_IsReportedAndNotProven(string script, string violation)
+    {
+        Assert.SkipUnless(CommandSandbox.IsAvailable && CommandSandbox.IsInstalled("xxd"), "needs bubblewrap, strace, bash, dash, git, tar and xxd");
+        var programs = CommandAnalyzer.Analyze(CreateCommand(script)).Commands.Where(c => c.Origin == CommandOrigin.Script).Select(c => c.Program);
+
+        var found = await CommandSandbox.FindViolationsAsync([new SandboxCommand(script, [.. programs])]);
+
+        found.ShouldContain(text => text.StartsWith(violation, StringComparison.Ordinal));
+        Prove(script).ShouldBeNull();
+    }
+
+    private static StepCommand CreateCommand(string script) => new() { Argv = [script], Shell = true };
+
+    private static SandboxCommand? Prove(string script) =>
+        ReadOnlyProof.Check(CreateCommand(script), DeclaredCredentials.None) is { Obstacle: null } proof
+            ? new SandboxCommand(script, [.. proof.Programs, .. proof.Programs.SelectMany(p => Helpers.GetValueOrDefault(p, p).Split(' '))])
+            : null;
+
+    private static int ReadSetting(string name, int fallback) =>
+        Environment.GetEnvironmentVariable(name) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : fallback;
+}
