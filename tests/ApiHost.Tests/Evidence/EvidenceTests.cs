@@ -10,6 +10,7 @@ namespace Cavra.Actors.ApiHost.Tests.Evidence;
 
 /// <summary>Evidence as it comes over the wire from a host with a real database (contract details, "Evidence zip").</summary>
 [Collection(ApiCollection.Name)]
+[Trait("Tier", "Slow")]
 public sealed class EvidenceTests(ApiFixture fixture)
 {
     private const string Path = "/api/v1/executions";
