@@ -50,9 +50,6 @@ internal static partial class SqlStatements
             && !tokens.Exists(t => t.Kind == SqlTokenKind.Word && WritingWords.Contains(t.Text));
     }
 
-    /// <summary>Whether a text looks like a query in every dialect.</summary>
-    public static bool OnlyReads(string sql) => Enum.GetValues<SqlDialect>().All(dialect => LooksLikeQuery(sql, dialect));
-
     /// <summary>Adds the kinds of statement in a text to a set.</summary>
     public static void Collect(string sql, SqlDialect dialect, HashSet<string> kinds)
     {

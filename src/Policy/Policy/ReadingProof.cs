@@ -1,7 +1,6 @@
 using System.Collections.Frozen;
 using Cavra.Actors.Commands;
 using Cavra.Actors.Commands.Proof;
-using Cavra.Actors.Commands.Sql;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy;
@@ -74,8 +73,6 @@ public static class ReadingProof
         // What it starts on a host as another account is among the commands too. Where nobody may, nothing has an account.
         { As: not null } when BecomeWords.IsBecome(command.Program) => RuleMatching.IsTrusted(data, command.Path),
         { Origin: CommandOrigin.Script } when OfTheShell.Contains(command.Path) || facts.Functions.Contains(command.Path) => true,
-        _ => command.Reads
-            && RuleMatching.IsTrusted(data, command.Path)
-            && SqlClient.Find(command.Program)?.IsReadOnly(command.Arguments) != false,
+        _ => command.Reads && RuleMatching.IsTrusted(data, command.Path),
     };
 }

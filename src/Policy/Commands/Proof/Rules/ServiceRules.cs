@@ -1,4 +1,6 @@
 using Cavra.Actors.Commands.Reading;
+using Cavra.Actors.Commands.Sql;
+
 using static Cavra.Actors.Commands.Proof.ProgramRule;
 using static Cavra.Actors.Commands.Proof.ProgramRules;
 
@@ -70,8 +72,10 @@ internal static class ServiceRules
     public static (string Names, ProgramRule Rule)[] All { get; } =
     [
         // A computed value could be a connection string with settings.
-        .. FromRows("psql mysql mariadb pg_dump", usesGetopt: true, read => AreKnown(read.All)),
-        .. FromRows("sqlite3", usesGetopt: false, read => AreKnown(read.All)),
+        .. FromRows("pg_dump", usesGetopt: true, read => AreKnown(read.All)),
+        .. FromRows("psql", usesGetopt: true, read => AreKnown(read.All) && SqlClient.Psql.IsReadOnly(read.All)),
+        .. FromRows("mysql mariadb", usesGetopt: true, read => AreKnown(read.All) && SqlClient.MySql.IsReadOnly(read.All)),
+        .. FromRows("sqlite3", usesGetopt: false, read => AreKnown(read.All) && SqlClient.Sqlite.IsReadOnly(read.All)),
         .. FromRows("redis-cli", usesGetopt: true).Select(row => (row.Names, row.Rule.StopAtOperand())),
         .. FromRows("supervisorctl", usesGetopt: false),
         ("kubectl oc", Kubectl),

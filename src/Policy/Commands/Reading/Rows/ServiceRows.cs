@@ -1,16 +1,10 @@
+using Cavra.Actors.Commands.Sql;
+
 namespace Cavra.Actors.Commands.Reading.Rows;
 
 /// <summary>Clients of databases, clusters, containers and repositories.</summary>
 internal static class ServiceRows
 {
-    private static readonly ReadingCommand MySql = new("ABbCcEfHiNnoqrstTUvwX =DehPSu ~p --host= --port= --socket= --user= --password? "
-        + "--database= --execute= --batch --silent --skip-column-names --table --vertical --raw --quick --force --compress --ssl-mode= "
-        + "--connect-timeout= --default-character-set= --protocol=", Code: read => SqlReads(read, read.Values("e", "--execute")));
-
-    private static readonly ReadingCommand Postgres = new("XAtqxwbeEzn10 =hpUdcvPFR --no-psqlrc --no-align --tuples-only --quiet --expanded "
-        + "--no-password --csv --html --echo-errors --host= --port= --username= --dbname= --command= --set= --variable= --pset= --field-separator=",
-            ",*,* *", Code: read => SqlReads(read, read.Values("c", "--command")));
-
     // Without a command it reads them from its input, unless an option says what to look at.
     private static readonly ReadingCommand Redis = new(
         "=hpnauri --user= --pass= --no-auth-warning --raw --no-raw --csv --json --tls --cacert= --cert= --key= --pattern= --count= --scan --bigkeys "
@@ -37,12 +31,12 @@ internal static class ServiceRows
 
     public static (string Names, ReadingCommand Command)[] All { get; } =
     [
-        ("mysql mariadb", MySql),
-        ("psql", Postgres),
+        ("mysql mariadb", SqlClient.MySql.Row),
+        ("psql", SqlClient.Psql.Row),
         ("pg_isready", new("*")),
         ("pg_dump", new("acCOsvxwbB =hpUdtTnNSEZj --data-only --schema-only --no-owner --no-privileges --host= --port= --username= --dbname= "
             + "--table= --exclude-table= --schema= --exclude-schema= --no-password --inserts --column-inserts --if-exists --clean --create")),
-        ("sqlite3", new("-readonly -header -json -csv -column -line -list", Code: read => SqlReads(read, read.Operands.Skip(1)))),
+        ("sqlite3", SqlClient.Sqlite.Row),
         ("redis-cli", Redis),
         ("kubectl oc", Cluster),
         ("docker podman", Containers),
@@ -78,11 +72,5 @@ internal static class ServiceRows
             "stash" => after is [{ Text: "list" }, ..],
             _ => true,
         };
-    }
-
-    private static bool SqlReads(ReadingArguments read, IEnumerable<ShellWord> texts)
-    {
-        var all = texts.ToList();
-        return all.Count > 0 && all.TrueForAll(t => !t.Dynamic && SqlStatements.OnlyReads(t.Text)) && read.Operands.TrueForAll(o => !o.Dynamic);
     }
 }
