@@ -1,5 +1,3 @@
-using Cavra.Actors.ApiHost.Tests.Support;
-
 namespace Cavra.Actors.ApiHost.Tests.Policy;
 
 /// <summary>The change record is read again right before a run's first change.</summary>
