@@ -14,7 +14,8 @@ internal sealed class CommandGenerator(int seed)
     private static readonly string[] Waiting = ["--follow", "--follow-new", "--events", "w", "W", "E", "f"];
 
     private static readonly string[] Programs =
-        [.. ProgramRules.WithAnyArguments.Concat(ProgramRules.All.Keys).Except(Skipped).Where(CommandSandbox.IsInstalled).Order(StringComparer.Ordinal)];
+        [.. ProgramRules.WithAnyArguments.Concat(ProgramRules.All.Keys).Except(Skipped)
+            .Where(CommandSandbox.IsInstalled).Order(StringComparer.Ordinal)];
 
     private static readonly string[] Frequent =
         [.. "sed sed sed awk gawk mawk mawk find find tar git git sort uniq xxd diff env timeout".Split(' ').Where(CommandSandbox.IsInstalled)];
@@ -86,7 +87,9 @@ internal sealed class CommandGenerator(int seed)
             words.AddRange([program == "sed" ? CreateSed() : CreateAwk(), "a.txt"]);
         words.AddRange(Repeat(2, program == "find" ? CreateFindTest : CreateWord));
         // Options after operands, which not every program treats as options.
-        words.AddRange(rule is not null && Chance(15) ? CreateOptions(program, rule with { Subcommands = ImmutableDictionary<string, ProgramRule>.Empty }) : []);
+        words.AddRange(rule is not null && Chance(15)
+            ? CreateOptions(program, rule with { Subcommands = ImmutableDictionary<string, ProgramRule>.Empty })
+            : []);
         return string.Join(' ', words);
     }
 

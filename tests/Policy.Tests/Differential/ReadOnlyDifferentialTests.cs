@@ -28,7 +28,8 @@ public sealed class ReadOnlyDifferentialTests(ITestOutputHelper output)
     {
         Assert.SkipUnless(CommandSandbox.IsAvailable, "needs bubblewrap, strace, bash, dash, git and tar");
         var (count, seed) = (ReadSetting("CAVRA_DIFFERENTIAL_COUNT", 400), ReadSetting("CAVRA_DIFFERENTIAL_SEED", 1));
-        var (generator, seen, violations, executed) = (new CommandGenerator(seed), new HashSet<string>(StringComparer.Ordinal), new List<string>(), 0);
+        var (generator, seen, violations, executed) =
+            (new CommandGenerator(seed), new HashSet<string>(StringComparer.Ordinal), new List<string>(), 0);
         var proven = Enumerable.Range(0, count * 20).Select(_ => generator.CreateScript()).Where(seen.Add).Select(Prove).OfType<SandboxCommand>();
 
         await Parallel.ForEachAsync(proven.Take(count).Chunk(BatchSize), async (batch, _) =>

@@ -55,7 +55,8 @@ public sealed class SharedRowTests
             INSERT INTO shared_row_backlog SELECT max(session_id) FROM execution_sessions
             """);
 
-        await using var splitter = await SharedRowSplitter.StartAsync(database.OwnerConnectionString, layout, NullLogger.Instance, TimeProvider.System, default);
+        await using var splitter = await SharedRowSplitter.StartAsync(
+            database.OwnerConnectionString, layout, NullLogger.Instance, TimeProvider.System, default);
         await splitter.Completion.WaitAsync(TimeSpan.FromMinutes(2));
 
         (await database.ReadAsync(SharedRuns)).ShouldBeEmpty();

@@ -2,7 +2,9 @@ using System.Text.Json.Nodes;
 
 namespace Cavra.Actors.SystemTests.Compatibility;
 
-/// <summary>Lists the operations of an OpenAPI document with their parameters and fields. Schema names do not count, because clients never send them.</summary>
+/// <summary>
+/// Lists the operations of an OpenAPI document with their parameters and fields. Schema names do not count, because clients never send them.
+/// </summary>
 internal sealed class OpenApiNames(JsonNode document)
 {
     private static readonly string[] Combinators = ["oneOf", "anyOf", "allOf"];

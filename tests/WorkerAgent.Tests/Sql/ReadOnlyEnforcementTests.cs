@@ -74,7 +74,8 @@ public sealed class ReadOnlyEnforcementTests(SqlSteps sql)
         Assert.SkipUnless(File.Exists("/usr/bin/sqlite3") && File.Exists("/usr/sbin/pgbouncer"), "sqlite3 or PgBouncer is not installed");
         await sql.Ask(CreateView);
         await using var hosts = await SshHosts.Start(1);
-        var (host, key, owner) = (hosts.All[0], await File.ReadAllBytesAsync(hosts.KeyFile), new NpgsqlConnectionStringBuilder(sql.OwnerConnectionString));
+        var (host, key, owner) =
+            (hosts.All[0], await File.ReadAllBytesAsync(hosts.KeyFile), new NpgsqlConnectionStringBuilder(sql.OwnerConnectionString));
         // Any account may use the pooler's socket. A hard link makes it visible on the host.
         using var bouncer = await PgBouncer.StartAsync(sql.OwnerConnectionString, "session");
         using var link = Process.Start("ln", [bouncer.SocketPath, $"{host.Root}/var/backups/.s.PGSQL.5432"]);
@@ -116,7 +117,9 @@ public sealed class ReadOnlyEnforcementTests(SqlSteps sql)
         var port = new Uri(address).Port.ToString(CultureInfo.InvariantCulture);
         var text = template.Replace("ADDRESS", address, StringComparison.Ordinal).Replace("PORT", port, StringComparison.Ordinal)
             .Replace("QUERY", query, StringComparison.Ordinal);
-        var command = AdHocRunbook.Typed(text) is ({ } words, _) ? new StepCommand { Argv = [.. words] } : new StepCommand { Argv = [text], Shell = true };
+        var command = AdHocRunbook.Typed(text) is ({ } words, _)
+            ? new StepCommand { Argv = [.. words] }
+            : new StepCommand { Argv = [text], Shell = true };
         return new StepRun
         {
             Command = command,

@@ -187,7 +187,9 @@ internal sealed partial class StrictShellParser
         return new WordPiece(PieceKind.Unknown, IsQuoted: isQuoted);
     }
 
-    /// <summary>Parses <c>$((...))</c> without assignments, subscripts and substitutions. The caller checks that its variables hold integers.</summary>
+    /// <summary>
+    /// Parses <c>$((...))</c> without assignments, subscripts and substitutions. The caller checks that its variables hold integers.
+    /// </summary>
     private WordPiece ParseArithmetic()
     {
         _at++;

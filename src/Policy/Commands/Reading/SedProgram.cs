@@ -86,7 +86,8 @@ internal sealed class SedProgram
                 SkipWhile(c => IsBlank(c) || char.IsAsciiDigit(c));
                 return IsAtCommandEnd();
             case 's' or 'y':
-                if (!TryTakeDelimiter(out var delimiter) || !ParseDelimited(delimiter, command == 's') || !ParseDelimited(delimiter, isPattern: false))
+                if (!TryTakeDelimiter(out var delimiter) || !ParseDelimited(delimiter, command == 's')
+                    || !ParseDelimited(delimiter, isPattern: false))
                     return false;
                 SkipWhile(c => command == 's' && (char.IsAsciiDigit(c) || c is 'g' or 'p' or 'i' or 'I' or 'm' or 'M'));
                 return IsAtCommandEnd();

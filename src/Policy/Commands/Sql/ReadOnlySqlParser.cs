@@ -36,7 +36,8 @@ internal sealed partial class ReadOnlySqlParser
     private int _position;
     private int _depth;
 
-    private ReadOnlySqlParser(IReadOnlyList<SqlToken> tokens, SqlDialect dialect) => (_tokens, _dialect, _vocabulary) = (tokens, dialect, For(dialect));
+    private ReadOnlySqlParser(IReadOnlyList<SqlToken> tokens, SqlDialect dialect) =>
+        (_tokens, _dialect, _vocabulary) = (tokens, dialect, For(dialect));
 
     private bool IsPostgres => _dialect == SqlDialect.Postgres;
 

@@ -51,7 +51,8 @@ internal sealed partial class SqlClient
     {
         var texts = GetTexts(read);
         return (texts.Count > 0 || read.Values("l", "--list").Any()) && read.Operands.TrueForAll(o => !o.Dynamic)
-            && texts.TrueForAll(t => t is { Dynamic: false, Text: not null } && (IsReadOnlyText(t.Text) || SqlStatements.LooksLikeQuery(t.Text, _dialect)));
+            && texts.TrueForAll(t => t is { Dynamic: false, Text: not null }
+                && (IsReadOnlyText(t.Text) || SqlStatements.LooksLikeQuery(t.Text, _dialect)));
     }
 
     private List<ShellWord> GetTexts(ReadingArguments read) => _dialect switch

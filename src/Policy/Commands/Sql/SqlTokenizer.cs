@@ -70,7 +70,9 @@ internal sealed class SqlTokenizer
         else if (IsWordStart(c))
             ReadWord();
         else if (IsMySql && c is '@' or '?')
-            Add(SqlTokenKind.Value, c == '?' ? _position + 1 : FindEnd(_position, next => next is '@' or '.' or '_' || char.IsAsciiLetterOrDigit(next)));
+            Add(SqlTokenKind.Value, c == '?'
+                ? _position + 1
+                : FindEnd(_position, next => next is '@' or '.' or '_' || char.IsAsciiLetterOrDigit(next)));
         else
             ReadSymbol();
     }

@@ -25,7 +25,8 @@ public static class ReadOnlyClientCalls
         var attempts = 0;
         foreach (var edit in edits)
         {
-            // The parser reports no positions. Try each place where the anchor occurs, and keep an insertion only if it reached the client's arguments.
+            // The parser reports no positions. Try each place where the anchor occurs,
+            // and keep an insertion only if it reached the client's arguments.
             var applied = CountApplied(command, edit);
             for (var index = command.Argv.Length - 1; index >= 0; index--)
             {
@@ -89,7 +90,11 @@ public static class ReadOnlyClientCalls
     /// <summary>Inserts <paramref name="Text"/> before <paramref name="Sql"/>, or as the program's first option if that is null.</summary>
     private sealed record Edit(string Program, string Text, string? Sql)
     {
-        /// <summary>The text to search for: the program's name, or the start of the SQL up to the first character that a script would escape.</summary>
-        public string Anchor => Sql is null ? Program : new string([.. Sql.TakeWhile(c => c is not ('\'' or '"' or '\\' or '$' or '`')).Take(MaxAnchorLength)]);
+        /// <summary>
+        /// The text to search for: the program's name, or the start of the SQL up to the first character that a script would escape.
+        /// </summary>
+        public string Anchor => Sql is null
+            ? Program
+            : new string([.. Sql.TakeWhile(c => c is not ('\'' or '"' or '\\' or '$' or '`')).Take(MaxAnchorLength)]);
     }
 }

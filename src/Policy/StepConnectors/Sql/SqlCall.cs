@@ -59,7 +59,8 @@ public sealed partial record SqlCall
         if (words is not [ReadOnlyMarker, ..])
             return Read(words, out problem);
         var call = Read([.. words.Skip(1)], out problem);
-        return call?.Statements.Any(s => ReadOnlyClientCalls.NeedsTransaction(s.Text, call.IsPostgres ? SqlDialect.Postgres : SqlDialect.MySql)) == true
+        var dialect = call is { IsPostgres: true } ? SqlDialect.Postgres : SqlDialect.MySql;
+        return call is not null && call.Statements.Any(s => ReadOnlyClientCalls.NeedsTransaction(s.Text, dialect))
             ? call with { IsReadOnly = true, InTransaction = true }
             : call;
     }

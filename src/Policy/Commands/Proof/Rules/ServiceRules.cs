@@ -94,7 +94,8 @@ internal static class ServiceRules
         !read.SeparateValues.Exists(MayBeOption)
         && read.Values("--format", "--pretty").All(format => format.Text is null || (!format.Dynamic && !HasSignaturePlaceholder(format.Text))));
 
-    private static bool HasSignaturePlaceholder(string format) => format.Split('%').Skip(1).Any(rest => rest.TrimStart('+', '-', ' ').StartsWith('G'));
+    private static bool HasSignaturePlaceholder(string format) =>
+        format.Split('%').Skip(1).Any(rest => rest.TrimStart('+', '-', ' ').StartsWith('G'));
 
     /// <summary>A computed resource type could be <c>secrets</c>. A computed name of a known type is harmless.</summary>
     private static bool HasKnownResourceTypes(ReadingArguments read) => read.Operands.Index().All(operand =>
