@@ -113,10 +113,6 @@ internal sealed class StepPlanner(CompileRequest request, CheckedInputs given)
         return planned with { RequiresRollback = planned is { OnFailure: OnFailure.Rollback, Rollback: not null } };
     }
 
-    /// <summary>A certificate covers the exact script, which hosts and workers of earlier releases build without the restriction.</summary>
-    private bool EnforcesReadOnly(PlannedStep planned) => _reading.Contains(planned.Number) && ReadOnlyEnforcement.HasEffect(planned)
-        && (planned.Hosts.IsDefault || !planned.Hosts.Any(host => host.Certificate));
-
     private OnFailure OnFailureOf(StepPhase phase, RunbookStep step)
     {
         var resolved = FailureRules.Resolve(step, phase, _undoesEarlier, _profile);
@@ -207,7 +203,7 @@ internal sealed class StepPlanner(CompileRequest request, CheckedInputs given)
         return planned with
         {
             Destructive = destructive,
-            EnforceReadOnly = EnforcesReadOnly(planned),
+            EnforceReadOnly = _reading.Contains(planned.Number) && ReadOnlyEnforcement.HasEffect(planned),
             Decision = decision,
             RollbackDecision = back,
             MaxRetries = FailureRules.Retries(step, planned.Phase, destructive),

@@ -1,18 +1,19 @@
 using Cavra.Actors.Sessions;
 using Cavra.Actors.StepConnectors.Sql;
+using Cavra.Actors.StepConnectors.Ssh;
 
 namespace Cavra.Actors.StepConnectors;
 
 /// <summary>Restricts a step that policy classified as read-only, in case it reaches something that writes.</summary>
 public static class ReadOnlyEnforcement
 {
-    /// <summary>Returns the command to execute.</summary>
+    /// <summary>Returns the command to execute. The SSH connector restricts its commands itself.</summary>
     public static StepCommand Apply(PlannedStep step, StepCommand command) =>
         !step.EnforceReadOnly ? command
         : StepConnectorTable.Of(step) switch
         {
             SqlConnector => command with { Argv = [SqlCall.ReadOnlyMarker, .. command.Argv] },
-            ClientConnector => command,
+            ClientConnector or SshConnector => command,
             _ => ReadOnlyClientCalls.Restrict(command),
         };
 

@@ -44,6 +44,18 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
     }
 
     [SshHostsFact]
+    public async Task ReadOnlyStep_IsRestricted_AndTheCertificateAllowsIt()
+    {
+        Assert.SkipUnless(File.Exists("/usr/bin/sqlite3"), "sqlite3 is not installed");
+
+        var (end, _) = await Run("open", ["sqlite3 missing.db 'select * from sqlite_master'"],
+            step => step with { Planned = step.Planned! with { EnforceReadOnly = true } });
+
+        end.Outcome.ShouldBe(StepOutcome.Failed, end.Detail);
+        end.StderrTail.ShouldContain("unable to open database");
+    }
+
+    [SshHostsFact]
     public async Task FilesThatTheStepKeeps_AreFetched_ByCertificatesOfTheirOwn()
     {
         var orchestrator = new StandIn();

@@ -1,6 +1,7 @@
 using Cavra.Actors.Commands;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.StepConnectors.Sql;
 
 namespace Cavra.Actors.StepConnectors.Ssh;
 
@@ -52,8 +53,11 @@ public sealed class SshConnector : StepConnector
         var become = Become.Of(call);
         var marks = new OutputMarks($"cavra-{call.Nonce}-begin\n", $"cavra-{call.Nonce}-end ");
         ImmutableArray<ConnectorLogin> way = [.. host.Way.Reverse().Select(Login)];
-        var input = CreateInput(call, become, marks);
-        var earlier = host.Certificate && become is not null ? CreateInput(call, become with { IsLevel6 = true, InputFolder = null }, marks) : input;
+        // The restriction is applied here, so that the worker and the host that signs a certificate build the same script.
+        var command = call.Step.EnforceReadOnly ? ReadOnlyClientCalls.Restrict(call.Command) : call.Command;
+        var input = CreateInput(call with { Command = command }, become, marks);
+        var earlierBecome = become is null ? null : become with { IsLevel6 = true, InputFolder = null };
+        var earlier = host.Certificate ? CreateInput(call, earlierBecome, marks) : input;
         return new ConnectorLaunch
         {
             Argv = way[^1].Argv,
