@@ -68,6 +68,9 @@ public sealed class AgentSignInTests : IAsyncLifetime
         // The agent holds the person's token; it opens no way round the rule that people decide.
         var direct = host.Client(token!);
         (await direct.Post($"/api/v1/executions/{run}/approve", new { step_number = 1, approved = true })).ShouldBeProblem(403, "person_required");
+        // The host records a refusal after it has sent the response.
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        while ((await person.Get("/api/v1/account-requests?outcome=refused"))["items"].GetArrayLength() < 2) timeout.Token.ThrowIfCancellationRequested();
         var own = (await person.Get("/api/v1/account-requests"))["items"][0];
         string.Join(' ', new[] { "account", "person", "action", "outcome" }.Select(m => own.GetProperty(m).GetString()))
             .ShouldBe($"{Client} otto agent.request person_required");
