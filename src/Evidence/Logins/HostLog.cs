@@ -3,7 +3,7 @@ namespace Cavra.Actors.Evidence.Logins;
 /// <summary>The log of one host. Lines can arrive twice and in any order, because logs are rotated and read again every day.</summary>
 internal sealed class HostLog(string name)
 {
-    private readonly Dictionary<(long Second, LoginMessage Message), DateTimeOffset> _events = [];
+    private readonly Dictionary<(long Second, LoginMessage Message), Entry> _events = [];
     private LoginSessions? _sessions;
 
     /// <summary>The name that the host uses for itself.</summary>
@@ -19,11 +19,14 @@ internal sealed class HostLog(string name)
     public TimeSpan? Ahead { get; set; }
 
     /// <summary>Its sessions. Use this only after all lines were added.</summary>
-    public LoginSessions Sessions => _sessions ??= new(
-        _events.OrderBy(e => e.Key.Second).ThenBy(e => e.Key.Message.Kind).ThenBy(e => e.Value).Select(e => new LoginEvent(e.Value, e.Key.Message)));
+    public LoginSessions Sessions => _sessions ??= new(SortEvents());
 
     /// <summary>Adds an event; returns false for a duplicate. Formats differ in precision, so times are compared by the second.</summary>
-    public bool TryAdd(DateTimeOffset at, LoginMessage message) => _events.TryAdd((at.ToUnixTimeSeconds(), message), at);
+    /// <param name="at">The time of the line.</param>
+    /// <param name="message">What the line records.</param>
+    /// <param name="source">The file or output that has the line.</param>
+    public bool TryAdd(DateTimeOffset at, LoginMessage message, string source) =>
+        _events.TryAdd((at.ToUnixTimeSeconds(), message), new Entry(new LoginEvent(at, message), source, _events.Count));
 
     /// <summary>Extends the period that the log covers.</summary>
     public void ExtendTo(DateTimeOffset at) => (First, Last) = (at < First ? at : First, at > Last ? at : Last);
@@ -42,4 +45,13 @@ internal sealed class HostLog(string name)
 
         for (var index = low; index < logins.Count && logins[index].At <= until; index++) yield return logins[index];
     }
+
+    // Within one second, only the order of a file's lines shows which login ran a sudo command. Between files, logins come first.
+    private IEnumerable<LoginEvent> SortEvents() => _events
+        .GroupBy(e => (e.Key.Second, e.Value.Source), e => e.Value)
+        .OrderBy(lines => lines.Key.Second)
+        .ThenBy(lines => lines.Min(line => line.Event.Message.Kind))
+        .SelectMany(lines => lines.OrderBy(line => line.Position).Select(line => line.Event));
+
+    private readonly record struct Entry(LoginEvent Event, string Source, int Position);
 }

@@ -93,7 +93,8 @@ internal sealed class LoginLog(DateTimeOffset before, TimeZoneInfo zone)
             HasLocalTimes |= !line.HasZone;
             var message = LoginMessageParser.Parse(line);
             if (message?.Kind == LoginMessageKind.Unparsed) Report($"{source}:{number}: unknown message format: {Quote(text)}", line.At);
-            else if (message is not null && _eventCount < MaxEvents && log.TryAdd(line.At, message) && ++_eventCount == MaxEvents)
+            else if (message is not null && _eventCount < MaxEvents && log.TryAdd(line.At, message, source)
+                && ++_eventCount == MaxEvents)
                 Report($"{source}:{number}: the logs have more than {MaxEvents:N0} events, and the rest is ignored. Pass fewer files.");
             return (log, line.At);
         }

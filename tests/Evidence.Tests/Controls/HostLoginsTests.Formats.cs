@@ -109,6 +109,17 @@ public sealed partial class HostLoginsTests
     }
 
     [Fact]
+    public async Task SudoBetweenTwoLoginsOfOneSecond_BelongsToTheFirst()
+    {
+        var control = await Compare(
+            "2026-03-01T02:30:00Z web-1 sshd[1]: Accepted password for ann from 10.0.0.1 port 1 ssh2",
+            "2026-03-01T02:30:00Z web-1 sudo: ann : PWD=/ ; USER=root ; COMMAND=/bin/id",
+            "2026-03-01T02:30:00Z web-1 sshd[2]: Accepted password for ann from 10.0.0.2 port 2 ssh2");
+
+        control.Answers.Single(answer => answer.Why.Contains("/bin/id", StringComparison.Ordinal)).Why.ShouldStartWith("from 10.0.0.1 ");
+    }
+
+    [Fact]
     public async Task LoginBeforeThePeriod_IsListedWithAllItsCommandsInThePeriod()
     {
         var commands = Enumerable.Range(1, 60).Select(n => $"{Header}sudo: ann : PWD=/ ; USER=root ; COMMAND=/bin/echo {n}");
