@@ -4,6 +4,7 @@ namespace Cavra.Actors.ApiHost.Tests.Hooks;
 
 /// <summary>The sample receiver of deploy/observability, with a real Alertmanager.</summary>
 [Collection(ApiCollection.Name)]
+[Trait("Tier", "Slow")]
 public sealed class AlertmanagerTests(ApiFixture fixture)
 {
     [Fact]

@@ -33,6 +33,7 @@ public class AgentWorkerGrainTests
         await using var host = await GrainsHost.StartAsync();
         await host.Worker("worker-a").Register(Registration());
         host.Time.Advance(TimeSpan.FromSeconds(40));
+        await host.Worker("worker-a").View();
         await host.RestartAsync();
         (await host.Worker("worker-a").View())!.State.ShouldBe(WorkerState.Idle);
 

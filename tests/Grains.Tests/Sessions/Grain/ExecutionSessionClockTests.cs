@@ -45,6 +45,8 @@ public class ExecutionSessionClockTests
         await host.CreateAsync(Steps(1));
         await host.World.Next<AssignFrame>();
         host.Time.Advance(TimeSpan.FromSeconds(4));
+        // Let the timer's turn finish. Otherwise the old activation can outlive the restart and see the deadline pass.
+        await host.Session.Why();
         await host.RestartAsync();
         host.Time.Advance(TimeSpan.FromSeconds(4));
 
