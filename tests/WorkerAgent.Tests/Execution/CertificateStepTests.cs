@@ -48,11 +48,11 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
     {
         Assert.SkipUnless(File.Exists("/usr/bin/sqlite3"), "sqlite3 is not installed");
 
-        var (end, _) = await Run("open", ["sqlite3 missing.db 'select * from sqlite_master'"],
+        var (end, output) = await Run("open", ["sqlite3 missing.db 'select * from sqlite_master' 2>&1"],
             step => step with { Planned = step.Planned! with { EnforceReadOnly = true } });
 
         end.Outcome.ShouldBe(StepOutcome.Failed, end.Detail);
-        end.StderrTail.ShouldContain("unable to open database");
+        output.ShouldContain("unable to open database");
     }
 
     [SshHostsFact]
