@@ -3,7 +3,7 @@ using Cavra.Actors.Identity;
 namespace Cavra.Actors.Journal;
 
 /// <summary>
-/// One event as it lies in <c>execution_events</c>: the payload is the exact JSON text that was hashed. Storage, followers and sockets pass it on
+/// One event as stored in <c>execution_events</c>: the payload is the exact JSON text that was hashed. Storage, followers and sockets pass it on
 /// unread.
 /// </summary>
 [GenerateSerializer, Alias("cavra.stored-event"), Immutable]

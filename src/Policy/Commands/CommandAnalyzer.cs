@@ -118,7 +118,7 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
 
     /// <summary>
     /// Adds the forms of a reading command in which a variable holds a constant that makes it do more, as in
-    /// <c>action=-delete; find . "$action"</c>. Rules and the allow-list then judge it as if it were written out.
+    /// <c>action=-delete; find . "$action"</c>. Rules and the allow-list then treat it as if it were written out.
     /// </summary>
     private void AddVariants(FoundCommand command, ParsedScript script)
     {

@@ -115,7 +115,7 @@ internal sealed class FunctionTracker(bool isBash)
     {
         var bodies = commands.Where(c => c.Scope.Owner is not null).ToLookup(c => c.Scope.Owner!, StringComparer.Ordinal);
         var firstCalls = new Dictionary<string, int>(StringComparer.Ordinal);
-        // Bash calls this function by itself.
+        // Bash calls this function implicitly.
         var pending = new Stack<string>(["command_not_found_handle"]);
         for (var index = 0; index < commands.Count && bodies.Count > 0; index++)
         {

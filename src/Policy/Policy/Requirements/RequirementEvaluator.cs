@@ -38,7 +38,7 @@ internal sealed class RequirementEvaluator(PolicyData data, SessionPlan plan, Ch
     /// <summary>Names a requirement with its file and line.</summary>
     public string DescribePlace(Requirement requirement) => $"requirement {requirement.Id} in {data.Source}, line {requirement.Line}";
 
-    /// <summary>Says why a change record allows no change, as a sentence with a leading space; empty when it allows one or is not known.</summary>
+    /// <summary>Explains why a change record blocks changes, as a sentence with a leading space. Empty if it allows them or is unknown.</summary>
     public static string DescribeRecord(ChangeRequest change) => change.Record?.Record switch
     {
         null => "",
