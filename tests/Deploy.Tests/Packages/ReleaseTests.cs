@@ -20,9 +20,9 @@ public sealed class ReleaseTests : IDisposable
             mv release.pub cavra.pub
             bash verify
             echo more >>cavra-1.4.0.md
-            ! bash verify
-            sed -i 's/^./0/' cavra-1.4.0.sha256
-            ! bash verify
+            if bash verify; then exit 1; fi
+            sha256sum cavra-1.4.0.md >cavra-1.4.0.sha256
+            if bash verify; then exit 1; fi
             """;
 
         var (code, output) = await new Shell(_folder).Run(script);
