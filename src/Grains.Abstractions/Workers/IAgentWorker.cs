@@ -118,6 +118,7 @@ public interface IAgentWorker : IGrainWithStringKey
 }
 
 /// <summary>The way down to a worker: held by the host that has its socket, or by the engine inside the host.</summary>
+[Alias("Cavra.Actors.Workers.IAgentChannel")]
 public interface IAgentChannel : IGrainObserver
 {
     /// <summary>Queues a frame for the wire; never blocks. A full queue closes the channel.</summary>

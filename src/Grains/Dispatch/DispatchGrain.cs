@@ -10,6 +10,7 @@ namespace Cavra.Actors.Dispatch;
 /// was reserved for nobody is given back by the worker itself.
 /// </summary>
 [Reentrant]
+[GrainType("dispatch")]
 internal sealed partial class DispatchGrain(TimeProvider time, WorkerTiming timing, ILogger<DispatchGrain> log, DispatchMetrics? metrics = null)
     : Grain,
         IDispatch

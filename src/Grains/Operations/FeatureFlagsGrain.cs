@@ -6,6 +6,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Operations;
 
 /// <summary>The installation's switches: rows in the store, all of them in memory.</summary>
+[GrainType("featureflags")]
 internal sealed class FeatureFlagsGrain(IFeatureFlagStore store, FeatureFlagDefaults defaults, TimeProvider time) : Grain, IFeatureFlags
 {
     private ImmutableDictionary<(string Name, TenantId? Tenant), FeatureFlagRow> _rows = ImmutableDictionary<

@@ -22,6 +22,7 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Runbooks;
 
 /// <summary>A tenant's runbooks: newest versions in memory, plans made from them cached.</summary>
+[GrainType("runbookcatalog")]
 internal sealed partial class RunbookCatalogGrain(
     IRunbookStore store,
     PolicyDataSource policy,

@@ -10,6 +10,7 @@ namespace Cavra.Actors.Targets;
 /// The shell around the queue. A lock's row says who took a target; whether that session still may act on it, the session itself is asked, and only
 /// when somebody else wants it. So a crash at any line leaves nothing locked for ever and nothing free too early.
 /// </summary>
+[GrainType("targetlocks")]
 internal sealed partial class TargetLocksGrain(ITargetStore store, TimeProvider time, ILogger<TargetLocksGrain> log) : Grain, ITargetLocks
 {
     /// <summary>The longest window of a budget (<c>action_budget.per</c>), and so how far back actions count.</summary>

@@ -10,6 +10,7 @@ namespace Cavra.Actors.Workers;
 /// lists for people ask the workers themselves.
 /// </summary>
 [Reentrant]
+[GrainType("workerdirectory")]
 internal sealed partial class WorkerDirectoryGrain(IWorkerStore store, WorkerTiming timing, TimeProvider time, ILogger<WorkerDirectoryGrain> log)
     : Grain,
         IWorkerDirectory

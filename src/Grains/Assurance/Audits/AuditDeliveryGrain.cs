@@ -8,6 +8,7 @@ namespace Cavra.Actors.Assurance;
 /// The shell around <see cref="AuditDeliveryState"/>. That a retry begins is stored before anything is sent, so a repeated request sends once; how it
 /// ended is stored with its evidence.
 /// </summary>
+[GrainType("auditdelivery")]
 internal sealed class AuditDeliveryGrain(IAssuranceStore store, IAssuranceReader reader, IAssuranceConnectors connectors, TimeProvider time)
     : Grain,
         IAuditDelivery

@@ -1,0 +1,35 @@
+using System.Reflection;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Grains.Hosting;
+
+/// <summary>Reminders store grain type names, and servers of different releases exchange interface names, so neither may follow a C# name.</summary>
+public class OrleansNameTests
+{
+    [Fact]
+    public void GrainClasses_AllDeclareTheirTypeName() =>
+        typeof(ExecutionSession).Assembly.GetTypes()
+            .Where(type => type.IsSubclassOf(typeof(Grain)) && type.GetCustomAttribute<GrainTypeAttribute>() is null)
+            .ShouldBeEmpty();
+
+    [Fact]
+    public void GrainClasses_KeepTheReleasedTypeNames()
+    {
+        string[] released =
+        [
+            "agentworker", "approvaltask", "auditdelivery", "auditworker", "breakglass", "changefeed", "dispatch", "drillschedule", "executionsession",
+            "featureflags", "handoff", "hookreceiver", "recovery", "runbookcatalog", "schedule", "source", "targetlocks", "workerdirectory",
+        ];
+
+        var declared = typeof(ExecutionSession).Assembly.GetTypes()
+            .Select(type => type.GetCustomAttribute<GrainTypeAttribute>()?.GetGrainType(null!, type).ToString());
+
+        released.ShouldBeSubsetOf(declared);
+    }
+
+    [Fact]
+    public void GrainInterfaces_AllDeclareAnAlias() =>
+        typeof(IExecutionSession).Assembly.GetTypes()
+            .Where(type => type.IsInterface && type.IsAssignableTo(typeof(IAddressable)) && !type.GetCustomAttributes<AliasAttribute>().Any())
+            .ShouldBeEmpty();
+}
