@@ -1,5 +1,3 @@
-using Cavra.Actors.Hosts;
-
 namespace Cavra.Actors.Commands;
 
 /// <summary>What <c>sudo</c> or <c>doas</c> is asked to do by its words: which account, and where the command begins.</summary>
@@ -50,7 +48,7 @@ internal sealed record BecomeWords(string Account, int Index, IReadOnlyList<stri
 
         return null;
 
-        BecomeWords? Command(int at) => at < arguments.Count && HostRules.IsAccountName(account) ? new BecomeWords(account, at, assigned) : null;
+        BecomeWords? Command(int at) => at < arguments.Count && AccountName.IsValid(account) ? new BecomeWords(account, at, assigned) : null;
     }
 
     /// <summary>The account that an option names, empty when the next word does; null for another option.</summary>

@@ -1,5 +1,4 @@
 using Cavra.Actors.Commands.Reading;
-using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Commands;
@@ -45,22 +44,27 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
     private int _depth;
     private string? _account;
 
-    public static CommandFacts Analyze(PolicyQuestion question)
+    /// <summary>Analyzes a command that may run on inventory hosts, optionally as another account through the given programs (sudo, doas).</summary>
+    public static CommandFacts Analyze(StepCommand command, bool isOnHosts, string? account = null, IEnumerable<string>? becomePrograms = null)
     {
-        var analyzer = new CommandAnalyzer(question.IsOnHosts);
-        if (question.As is { } account)
+        var analyzer = new CommandAnalyzer(isOnHosts);
+        if (account is not null)
         {
             // Who wrote a rule on sudo meant this too.
             analyzer._account = account;
-            ShellWord[] arguments = [.. PolicyQuestion.BecomeArguments(account, question.Command).Select(a => new ShellWord(a))];
-            foreach (var program in question.BecomeBy)
+            ShellWord[] arguments = [.. BecomeArguments(account, command).Select(a => new ShellWord(a))];
+            foreach (var program in becomePrograms ?? [])
                 analyzer.Add(program, arguments, CommandOrigin.Argv);
         }
 
-        return analyzer.Find(question.Command);
+        return analyzer.Find(command);
     }
 
     public static CommandFacts Analyze(StepCommand command) => new CommandAnalyzer(isOnHosts: false).Find(command);
+
+    /// <summary>The arguments of sudo that run the command as the account.</summary>
+    public static IEnumerable<string> BecomeArguments(string account, StepCommand command) =>
+        ["-u", account, "--", .. command.Shell ? ["/bin/sh"] : command.Argv];
 
     private CommandFacts Find(StepCommand command)
     {

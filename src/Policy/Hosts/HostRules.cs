@@ -1,6 +1,6 @@
-using System.Buffers;
 using System.Net;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Commands;
 
 namespace Cavra.Actors.Hosts;
 
@@ -11,7 +11,7 @@ public static class HostRules
     public const int MaxAddress = 253;
 
     /// <summary>Most characters of an account's name.</summary>
-    public const int MaxUser = 64;
+    public const int MaxUser = AccountName.MaxLength;
 
     /// <summary>Most labels of a host.</summary>
     public const int MaxLabels = 64;
@@ -32,9 +32,6 @@ public static class HostRules
     public const int MaxLoginFrom = 1024;
 
     private const string DomainAccount = "CORP\\ann";
-
-    private static readonly SearchValues<char> AccountCharacters =
-        SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789.-_+@");
 
     /// <summary>What is wrong with a host, by field; none when it may be stored.</summary>
     public static IEnumerable<(string Field, string Message)> Problems(InventoryHost host)
@@ -111,12 +108,6 @@ public static class HostRules
     {
         if (text.Length is 0 or > MaxUser) return false;
         var domain = text.IndexOf('\\', StringComparison.Ordinal);
-        return IsAccount(text.AsSpan(domain + 1)) && (domain < 0 || IsAccount(text.AsSpan(0, domain)));
+        return AccountName.IsValid(text.AsSpan(domain + 1)) && (domain < 0 || AccountName.IsValid(text.AsSpan(0, domain)));
     }
-
-    /// <summary>Whether a text may name an account of a host that steps act as.</summary>
-    public static bool IsAccountName(string text) => text.Length <= MaxUser && IsAccount(text);
-
-    private static bool IsAccount(ReadOnlySpan<char> text) =>
-        text.Length > 0 && (char.IsAsciiLetterOrDigit(text[0]) || text[0] == '_') && !text.ContainsAnyExcept(AccountCharacters);
 }

@@ -16,7 +16,7 @@ public sealed record StepOrigin(string RunbookId, int RunbookVersion, string Run
 
 /// <summary>
 /// SHA-256 over exactly what a step will run and under which rules. Compiler, session and worker compute it from
-/// the same fields; any change of one of them gives another digest. Session and attempt are bound in by <see cref="ApprovalBinding"/>.
+/// the same fields; any change of one of them gives another digest. Session and attempt are bound in by <c>ApprovalBinding</c>.
 /// </summary>
 public static class StepDigest
 {

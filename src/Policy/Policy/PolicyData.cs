@@ -101,7 +101,7 @@ internal sealed record BlastBounds(int Medium, int High, ImmutableArray<Environm
         var counted = hosts >= High ? BlastRadius.High : hosts >= Medium ? BlastRadius.Medium : BlastRadius.Low;
         if (Commands.IsEmpty || counted == BlastRadius.High)
             return counted;
-        var facts = CommandAnalyzer.Analyze(question);
+        var facts = question.AnalyzeCommand();
         return Commands.Where(c => RuleMatching.Match(c.Rule, question, facts) is not null).Select(c => c.Radius).Append(counted).Max();
     }
 }

@@ -44,9 +44,8 @@ public sealed record PolicyQuestion
     /// <summary>The credentials that the step declares.</summary>
     internal DeclaredCredentials Credentials { get; init; } = DeclaredCredentials.None;
 
-    /// <summary>The arguments of sudo that say the same as <see cref="As"/>.</summary>
-    internal static IEnumerable<string> BecomeArguments(string account, StepCommand command) =>
-        ["-u", account, "--", .. command.Shell ? ["/bin/sh"] : command.Argv];
+    /// <summary>Finds every program that the command may start.</summary>
+    internal CommandFacts AnalyzeCommand() => CommandAnalyzer.Analyze(Command, IsOnHosts, As, BecomeBy);
 
     /// <summary>The question that a planned step asks; the worker asks it again before it executes.</summary>
     public static PolicyQuestion Of(PlannedStep step, EnvironmentProfile profile) => new()
@@ -83,16 +82,12 @@ public sealed record PolicyQuestion
 
     private static ImmutableArray<string> NetworkOf(PlannedStep step) => step.Network.AddRange(StepConnectorTable.Of(step).NetworkOf(step.Hosts));
 
-    /// <summary>What a command is on hosts, wherever those are.</summary>
-    internal static PolicyQuestion OnHosts(StepCommand command) =>
-        new() { Profile = EnvironmentProfile.DevFlex, Command = command, IsOnHosts = true };
-
     /// <summary>Whether something of it runs as another account than the one that logs in.</summary>
     public bool IsAsAnother => As is not null || FindSudoAccounts().Any();
 
     /// <summary>Finds the accounts that sudo or doas in the command's own text switch to on its hosts.</summary>
     internal IEnumerable<string> FindSudoAccounts() =>
-        IsOnHosts ? CommandAnalyzer.Analyze(this with { As = null }).Commands.Select(c => c.As).OfType<string>() : [];
+        IsOnHosts ? CommandAnalyzer.Analyze(Command, isOnHosts: true).Commands.Select(c => c.As).OfType<string>() : [];
 
     private static ImmutableArray<string> ProgramsOf(PlannedStep step) =>
         step.Hosts.IsDefaultOrEmpty ? ["sudo"] : [.. step.Hosts.Select(h => h.BecomeMethod).Distinct().Order().Select(m => m.WireName())];
@@ -131,7 +126,7 @@ public static class PolicyEvaluator
         var hits = new List<(RuleEffect Effect, RuleHit Rule)>();
         if (data.Closed is { } problem)
             return Decide(question.Profile, data, [(RuleEffect.Deny, new RuleHit(UnreadableRule, problem))]);
-        var facts = CommandAnalyzer.Analyze(question);
+        var facts = question.AnalyzeCommand();
         foreach (var rule in data.Rules)
         {
             if (RuleMatching.Match(rule, question, facts) is { } found)

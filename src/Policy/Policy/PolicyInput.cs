@@ -19,7 +19,7 @@ public static class PolicyInput
         // As it would be typed: policies that look for sudo in it find it.
         var isTyped = question.As is not null && !question.Command.Shell;
         Texts(json, "command", !isTyped ? question.Command.Argv
-            : [question.BecomeBy[0], .. PolicyQuestion.BecomeArguments(question.As!, question.Command)]);
+            : [question.BecomeBy[0], .. CommandAnalyzer.BecomeArguments(question.As!, question.Command)]);
         if (question.As is { } account)
             json.WriteString("as", account);
         json.WriteBoolean("shell", question.Command.Shell);
@@ -28,7 +28,7 @@ public static class PolicyInput
         json.WriteBoolean("without_way_back", question.WithoutWayBack);
         Texts(json, "network", question.Network);
         Texts(json, "targets", question.Targets);
-        WriteFacts(json, question, CommandAnalyzer.Analyze(question));
+        WriteFacts(json, question, question.AnalyzeCommand());
         json.WriteEndObject();
     }
 

@@ -41,7 +41,7 @@ public static class ReadingProof
     /// The command counts as it is written, so a step that loses its proof stays startable, with approval.
     /// </summary>
     internal static bool NeedsNoRollback(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
-        !IsOpen(step) && Harmless(CommandAnalyzer.Analyze(PolicyQuestion.Of(step, profile) with { As = null }), data) is not null;
+        !IsOpen(step) && Harmless((PolicyQuestion.Of(step, profile) with { As = null }).AnalyzeCommand(), data) is not null;
 
     /// <summary>What a step starts that is proven to change nothing; else null.</summary>
     private static CommandFacts? Facts(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>

@@ -32,7 +32,7 @@ internal static class UnprovenReads
 
     private static string? FindReason(PolicyQuestion question, PolicyData data)
     {
-        var reading = CommandAnalyzer.Analyze(question).Commands.Where(c => c is { Reads: true, IsFunction: false }).ToList();
+        var reading = question.AnalyzeCommand().Commands.Where(c => c is { Reads: true, IsFunction: false }).ToList();
         var limited = reading.Where(c => IsLimitedToReads(c, question, data)).Select(c => c.Program).Distinct(StringComparer.Ordinal).ToList();
         if (limited.Count == 0)
             return null;

@@ -1,3 +1,4 @@
+using Cavra.Actors.Commands.Proof;
 using Cavra.Actors.Inputs;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
@@ -128,7 +129,7 @@ public sealed record ConnectorLaunch
     public const string Folder = "/run/cavra/connector";
 
     /// <summary>Where the sandbox shows the step's credentials, each as a file.</summary>
-    public const string Credentials = "/run/cavra/credentials";
+    public const string Credentials = DeclaredCredentials.SandboxFolder;
 
     /// <summary>Program and arguments; never a secret.</summary>
     public required ImmutableArray<string> Argv { get; init; }

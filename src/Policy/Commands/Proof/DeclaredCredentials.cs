@@ -1,5 +1,4 @@
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
 
 namespace Cavra.Actors.Commands.Proof;
 
@@ -8,12 +7,15 @@ namespace Cavra.Actors.Commands.Proof;
 /// <param name="Variables">The environment variables that hold them.</param>
 internal sealed record DeclaredCredentials(ImmutableArray<string> Files, ImmutableArray<string> Variables)
 {
+    /// <summary>The folder in which the sandbox shows each credential as a file.</summary>
+    public const string SandboxFolder = "/run/cavra/credentials";
+
     private const string KubeconfigOption = "--kubeconfig";
 
     public static readonly DeclaredCredentials None = new([], []);
 
     public static DeclaredCredentials Create(ImmutableArray<CredentialUse> uses, bool isOnHosts) => uses.IsDefaultOrEmpty ? None : new(
-        isOnHosts ? [] : [.. uses.Select(use => $"{ConnectorLaunch.Credentials}/{use.Id}")],
+        isOnHosts ? [] : [.. uses.Select(use => $"{SandboxFolder}/{use.Id}")],
         [.. uses.Select(use => use.Env).OfType<string>()]);
 
     public bool IsDeclaredFile(ShellWord path) => !path.Dynamic && Files.Contains(path.Text);

@@ -128,7 +128,7 @@ public sealed class SshConnector : StepConnector
     {
         { UsesShell: false } => end.Note == BecomeScript.Stopped,
         // The shell that ends everything is of the account itself; what the command started by sudo is of another, and outlives it.
-        _ => end.WasPolite && !CommandAnalyzer.Analyze(PolicyQuestion.OnHosts(call.Command)).Commands.Any(c => c.As is not null),
+        _ => end.WasPolite && !CommandAnalyzer.Analyze(call.Command, isOnHosts: true).Commands.Any(c => c.As is not null),
     };
 
     /// <summary>The failure of a command that never ran, because the host did not give it the account; null when it may have run.</summary>
