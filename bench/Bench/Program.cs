@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Bench.Report;
 using Cavra.Actors.Bench.Scenarios;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 
 IScenario[] all = [new ThreeStepRuns(), new SandboxedSteps(), new LiveEvents(), new Memory(), new RedactedOutput()];
 

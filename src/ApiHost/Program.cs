@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Hosting;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Network;
+using Cavra.Actors.Installation.Runtime;
 
 LoopbackBypass.Use();
 ApiSettings? settings = null;

@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Silo.Settings;
 using Orleans.Connections.Security;
 

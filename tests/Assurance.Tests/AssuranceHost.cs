@@ -1,4 +1,7 @@
 using System.Text.Json.Nodes;
+using Cavra.Actors.Grains.Assurance.Audits;
+using Cavra.Actors.Grains.Assurance.Drills;
+using Cavra.Actors.Grains.Assurance.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Testing.Postgres;
 using Microsoft.Extensions.DependencyInjection;

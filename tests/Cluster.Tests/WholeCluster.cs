@@ -1,5 +1,9 @@
+using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Changes;
+using Cavra.Actors.Domain.Sessions;
+using Cavra.Actors.Domain.Sessions.Views;
+using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;

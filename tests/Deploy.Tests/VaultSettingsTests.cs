@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Vault;
 
 namespace Cavra.Actors.Deploy;
 

@@ -5,7 +5,7 @@ using Cavra.Actors.Evidence.Bundles;
 using Cavra.Actors.Evidence.Signing;
 using Cavra.Actors.Evidence.Verification;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Sessions;
 

@@ -1,3 +1,5 @@
+using Cavra.Actors.Installation.Files;
+
 namespace Cavra.Actors.Installation.Tests;
 
 /// <summary>A fresh data directory, removed afterwards.</summary>

@@ -1,7 +1,7 @@
 using System.Net.Http.Json;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.Bench.Load;

@@ -1,5 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Keys;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;

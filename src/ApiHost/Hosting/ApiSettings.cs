@@ -1,9 +1,10 @@
 using System.Net;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.Installation;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Redaction;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Silo.Settings;
 
 namespace Cavra.Actors.ApiHost.Hosting;

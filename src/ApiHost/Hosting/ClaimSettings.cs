@@ -1,5 +1,5 @@
 using System.Collections.Frozen;
-using Cavra.Actors.ApiHost.Identity;
+using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Silo.Settings;
 
 namespace Cavra.Actors.ApiHost.Hosting;

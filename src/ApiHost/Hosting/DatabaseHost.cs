@@ -1,5 +1,5 @@
-using Cavra.Actors.ApiHost.Logging;
-using Cavra.Actors.Installation;
+using Cavra.Actors.ApiHost.Hosting.Logging;
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Silo;
 
 namespace Cavra.Actors.ApiHost.Hosting;

@@ -2,7 +2,8 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Silo.Subjects;
 using Cavra.Actors.Subjects;
 

@@ -1,4 +1,4 @@
-using Cavra.Actors.ApiHost.Health;
+using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;

@@ -1,5 +1,6 @@
 using System.Net;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Silo.Settings;
 using Cavra.Actors.WorkerAgent.Hosting;
 

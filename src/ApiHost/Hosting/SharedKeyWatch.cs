@@ -1,4 +1,4 @@
-using Cavra.Actors.Operations;
+using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Silo.Lifetime;
 
 namespace Cavra.Actors.ApiHost.Hosting;

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Security.Cryptography;
-using Cavra.Actors.Credentials;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Credentials.Sealed;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Silo.Settings;
 using Cavra.Actors.Storage;
 using Cavra.Actors.WorkerAgent.Channel;

@@ -1,7 +1,9 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Cavra.Actors.Credentials;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Credentials.Memory;
+using Cavra.Actors.Credentials.Sealed;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Keys;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 

@@ -1,5 +1,5 @@
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.Registries;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Application.Registries;
 
 namespace Cavra.Actors.ApiHost.Http;
 

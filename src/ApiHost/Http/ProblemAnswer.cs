@@ -1,4 +1,4 @@
-using Cavra.Actors.ApiHost.Identity;
+using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Mcp;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Runbooks;

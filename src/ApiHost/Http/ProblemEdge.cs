@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using Cavra.Actors.ApiHost.Changes;
-using Cavra.Actors.ApiHost.Health;
-using Cavra.Actors.Operations;
+using Cavra.Actors.ApiHost.Endpoints.Changes;
+using Cavra.Actors.ApiHost.Hosting.Health;
+using Cavra.Actors.Application.Operations;
 
 namespace Cavra.Actors.ApiHost.Http;
 

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.Operations;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Application.Operations;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Cavra.Actors.ApiHost.Mcp;

@@ -1,9 +1,9 @@
-using Cavra.Actors.ApiHost.Executions.Events;
+using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
-using Cavra.Actors.Installation;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Installation.Runtime;
 using ModelContextProtocol.Server;
 
 namespace Cavra.Actors.ApiHost.Mcp;

@@ -1,9 +1,9 @@
-using Cavra.Actors.ApiHost.Executions;
+using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Agents;
+namespace Cavra.Actors.ApiHost.Workers;
 
 /// <summary>Files of sessions at the agent port: a worker gets and brings those of the sessions that it has, and no others.</summary>
 internal sealed class AgentFiles(AgentClients clients, SessionFiles files)

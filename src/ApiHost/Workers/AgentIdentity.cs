@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Keys;
 
-namespace Cavra.Actors.ApiHost.Agents;
+namespace Cavra.Actors.ApiHost.Workers;
 
 /// <summary>Who a connection of the agent port is: its certificate's word, which the handshake has checked.</summary>
 /// <param name="Worker">Subject CN.</param>

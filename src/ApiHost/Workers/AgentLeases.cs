@@ -1,14 +1,15 @@
-using Cavra.Actors.ApiHost.Hosts.Certificates;
+using Cavra.Actors.ApiHost.Endpoints.Hosts.Certificates;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.Application.Hosts.Certificates;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Ssh;
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Hosts.Certificates;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.WorkerAgent.Channel;
 
-namespace Cavra.Actors.ApiHost.Agents;
+namespace Cavra.Actors.ApiHost.Workers;
 
 /// <summary>
 /// Leases over the agent port: <c>POST .../credentials</c> hands them out, <c>POST .../credentials/notes</c> hears what becomes of them;

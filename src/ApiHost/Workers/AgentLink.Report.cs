@@ -1,9 +1,9 @@
+using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.ApiHost.Agents;
+namespace Cavra.Actors.ApiHost.Workers;
 
 internal sealed partial class AgentLink
 {

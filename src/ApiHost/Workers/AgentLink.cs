@@ -1,13 +1,13 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Threading.Channels;
-using Cavra.Actors.ApiHost.Agents.Frames;
+using Cavra.Actors.ApiHost.Workers.Frames;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.ApiHost.Agents;
+namespace Cavra.Actors.ApiHost.Workers;
 
 /// <summary>
 /// One worker's channel without its wire: reports frames to their sessions (of one session in order, of several side by side), collects

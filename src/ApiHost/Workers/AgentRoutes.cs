@@ -1,11 +1,11 @@
-using Cavra.Actors.ApiHost.Agents.Frames;
-using Cavra.Actors.ApiHost.Agents.Polling;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Workers.Frames;
+using Cavra.Actors.ApiHost.Workers.Polling;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.ApiHost.Agents;
+namespace Cavra.Actors.ApiHost.Workers;
 
 /// <summary>The addresses of contract section Agent port; all of them exist on that port only.</summary>
 internal sealed class AgentRoutes(

@@ -4,7 +4,7 @@ using System.Text.Encodings.Web;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.ApiHost.Agents;
+namespace Cavra.Actors.ApiHost.Workers;
 
 /// <summary>
 /// The WebSocket wire of an <see cref="AgentLink"/>: frames as JSON texts, one a message or (with the batch subprotocol) one a line.

@@ -1,10 +1,10 @@
 using System.Net.WebSockets;
-using Cavra.Actors.ApiHost.Health;
 using Cavra.Actors.ApiHost.Hosting;
+using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Agents;
+namespace Cavra.Actors.ApiHost.Workers;
 
 /// <summary>
 /// <c>WS /ws/agents/{worker_id}</c>. Pinged every five seconds; after three pings without a pong the channel counts as lost, and the worker's grain

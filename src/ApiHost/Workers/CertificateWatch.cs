@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Security.Cryptography.X509Certificates;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Keys;
 
-namespace Cavra.Actors.ApiHost.Agents;
+namespace Cavra.Actors.ApiHost.Workers;
 
 /// <summary>
 /// How long certificates are still good, in numbers and in the log: this host's own, and those that workers show at the agent port.

@@ -1,11 +1,11 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
-using Cavra.Actors.Operations;
+using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
 using Microsoft.AspNetCore.Connections.Features;
 
-namespace Cavra.Actors.ApiHost.Agents;
+namespace Cavra.Actors.ApiHost.Workers;
 
 /// <summary>
 /// Tells the worker's grain the channel's round trip, once a ping interval. The kernel measures it for the connection (TCP_INFO); a silent peer, one

@@ -1,9 +1,9 @@
-using Cavra.Actors.ApiHost.Agents.Frames;
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Workers.Frames;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.ApiHost.Agents;
+namespace Cavra.Actors.ApiHost.Workers;
 
 /// <summary>
 /// <c>POST /api/v1/agent/{worker_id}/complete-step</c>: a result outside the channel, e.g. after a long outage. Same checks, same fence.

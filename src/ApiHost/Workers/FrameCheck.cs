@@ -1,8 +1,8 @@
-using Cavra.Actors.ApiHost.Agents.Frames;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Workers.Frames;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.ApiHost.Agents;
+namespace Cavra.Actors.ApiHost.Workers;
 
 /// <summary>Reads and bounds what workers send: input like any other. Unknown fields are ignored, unknown words refused.</summary>
 internal static class FrameCheck

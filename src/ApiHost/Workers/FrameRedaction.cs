@@ -3,7 +3,7 @@ using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.ApiHost.Agents;
+namespace Cavra.Actors.ApiHost.Workers;
 
 /// <summary>
 /// Redacts what workers send before it is stored: they have done so with the values that they leased, this is the second wall against a worker that

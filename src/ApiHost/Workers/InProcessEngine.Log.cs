@@ -1,4 +1,4 @@
-namespace Cavra.Actors.ApiHost.Agents;
+namespace Cavra.Actors.ApiHost.Workers;
 
 internal sealed partial class InProcessEngine
 {

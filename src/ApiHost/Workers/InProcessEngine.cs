@@ -1,14 +1,15 @@
 using Cavra.Actors.ApiHost.Hosting;
-using Cavra.Actors.Credentials;
-using Cavra.Actors.Hosts.Certificates;
-using Cavra.Actors.Installation;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.Application.Hosts.Certificates;
+using Cavra.Actors.Credentials.Vault;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Assignments;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Hosting;
 
-namespace Cavra.Actors.ApiHost.Agents;
+namespace Cavra.Actors.ApiHost.Workers;
 
 /// <summary>
 /// The engine inside the host: runs the sessions that start while <c>worker_orchestration.enabled</c> is off, in the same sandbox and with the same

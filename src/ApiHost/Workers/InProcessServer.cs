@@ -1,15 +1,17 @@
 using Cavra.Actors.ApiHost.Hosting;
+using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.Application.Hosts.Certificates;
+using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Leases;
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Hosts.Certificates;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.ApiHost.Agents;
+namespace Cavra.Actors.ApiHost.Workers;
 
 /// <summary>
 /// The orchestrator as an engine sees it whose process calls the grains itself: the same frames and the same link as over the agent port, without a

@@ -6,7 +6,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.ApiHost.Agents;
+namespace Cavra.Actors.ApiHost.Workers;
 
 /// <summary>Register, heartbeat, drain, leave: what a worker says of itself.</summary>
 internal sealed class Registrations(AgentClients clients, ApiSettings settings)

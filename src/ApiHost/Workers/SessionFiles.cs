@@ -4,7 +4,7 @@ using Cavra.Actors.Queries;
 using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Channel;
 
-namespace Cavra.Actors.ApiHost.Agents;
+namespace Cavra.Actors.ApiHost.Workers;
 
 /// <summary>Files that pass between the store and the worker that has their session: inputs of its steps, and what these keep.</summary>
 internal sealed class SessionFiles(IInputFileStore given, IKeptFileStore kept, ApiSettings settings)

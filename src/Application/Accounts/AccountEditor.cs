@@ -1,7 +1,9 @@
-using Cavra.Actors.Clock;
-using Cavra.Actors.Registries;
+using Cavra.Actors.Accounts;
+using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Domain.Accounts;
 
-namespace Cavra.Actors.Accounts;
+namespace Cavra.Actors.Application.Accounts;
 
 /// <summary>Changes the service accounts.</summary>
 public sealed class AccountEditor(IAccountStore store, IAccountDirectory directory, WallClock clock)

@@ -1,11 +1,13 @@
-using Cavra.Actors.Clock;
+using Cavra.Actors.Accounts;
+using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Domain.Accounts;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Accounts;
+namespace Cavra.Actors.Application.Accounts;
 
 /// <summary>Holds service accounts to what they may do, wherever their requests come in. People, schedules and hooks pass.</summary>
 public sealed class AccountLimits(IAccountDirectory directory, IAccountStore store, WallClock clock)

@@ -1,6 +1,7 @@
+using Cavra.Actors.Accounts;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Accounts;
+namespace Cavra.Actors.Application.Accounts;
 
 /// <summary>What an account may do, in a line for the audit log.</summary>
 internal static class AccountText

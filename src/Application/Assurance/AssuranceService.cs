@@ -1,9 +1,10 @@
 using System.Text.Json.Nodes;
+using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 
-namespace Cavra.Actors.Assurance;
+namespace Cavra.Actors.Application.Assurance;
 
 /// <summary>What the assurance grains share: whom they may tell, telling them with evidence, and keeping rows.</summary>
 internal sealed class AssuranceService(IAssuranceStore store, IAssuranceReader reader, IAssuranceConnectors connectors, TimeProvider time)

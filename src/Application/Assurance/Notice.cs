@@ -1,8 +1,9 @@
 using System.Text.Json.Nodes;
+using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 
-namespace Cavra.Actors.Assurance;
+namespace Cavra.Actors.Application.Assurance;
 
 /// <summary>What providers are told by a plan: that a drill comes near, or how the retry worker is.</summary>
 /// <param name="Source">Its name among the sources of deliveries.</param>

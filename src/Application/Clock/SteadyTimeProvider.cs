@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Clock;
+namespace Cavra.Actors.Application.Clock;
 
 /// <summary>
 /// The clock that deadlines are judged by (docs/adr/0010). It starts at the wall clock's time and goes on with

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Clock;
+namespace Cavra.Actors.Application.Clock;
 
 /// <summary>The wall clock beside the steady one: for what others judge by their own clocks (tokens, certificates, signatures of requests).</summary>
 /// <param name="Time">The clock.</param>

@@ -1,12 +1,16 @@
+using Cavra.Actors.Application.Operations;
+using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Leases;
+using Cavra.Actors.Credentials.Memory;
+using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Application.Credentials;
 
 /// <summary>
 /// Leases credentials to workers and keeps the ledger (docs/guides/credentials.md). A worker gets what the run that is out at it may have, once:

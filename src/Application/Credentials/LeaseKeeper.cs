@@ -1,7 +1,8 @@
-using Cavra.Actors.Operations;
+using Cavra.Actors.Application.Operations;
+using Cavra.Actors.Credentials;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Application.Credentials;
 
 /// <summary>
 /// Ends leases that nobody holds any more: their worker died or left without a word, or their time ran out. With a token of its own

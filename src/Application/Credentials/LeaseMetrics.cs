@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Application.Credentials;
 
 /// <summary>How long workers wait for credentials.</summary>
 public sealed class LeaseMetrics(Meter meter)

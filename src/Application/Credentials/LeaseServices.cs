@@ -1,6 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Application.Credentials;
 
 /// <summary>What leases credentials to workers, in every process that hands work to them.</summary>
 public static class LeaseServices

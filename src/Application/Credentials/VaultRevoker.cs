@@ -1,7 +1,9 @@
+using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Vault;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Application.Credentials;
 
 /// <summary>Revokes at Vault for workers that cannot, where the host has a token for it.</summary>
 public sealed partial class VaultRevoker : IDisposable

@@ -1,8 +1,9 @@
+using Cavra.Actors.Hooks;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Hooks;
+namespace Cavra.Actors.Application.Hooks;
 
 /// <summary>As whom a hook asks for runs, and under which limits.</summary>
 public static class HookCaller

@@ -1,7 +1,9 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Hooks;
 using Cavra.Actors.Registries;
 
-namespace Cavra.Actors.Hooks;
+namespace Cavra.Actors.Application.Hooks;
 
 /// <summary>Changes hooks.</summary>
 public sealed class HookEditor(IHookStore store, IHookDirectory directory, HookSecrets secrets, TimeProvider time)

@@ -1,7 +1,8 @@
 using System.Security.Cryptography;
 using Cavra.Actors.Evidence.Signing;
+using Cavra.Actors.Hooks;
 
-namespace Cavra.Actors.Hooks;
+namespace Cavra.Actors.Application.Hooks;
 
 /// <summary>
 /// Secrets of hooks. One that is only compared is random and stored as its SHA-256; one that signs bodies is needed whole and stored sealed

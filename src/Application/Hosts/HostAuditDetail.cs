@@ -1,6 +1,7 @@
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Hosts;
+namespace Cavra.Actors.Application.Hosts;
 
 /// <summary>Formats the audit detail of a host change. Requirements depend on labels and environment, so it has their old and new values.</summary>
 internal static class HostAuditDetail

@@ -1,11 +1,14 @@
+using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Credentials;
-using Cavra.Actors.Hosts.Import;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Importers.Inventories;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Registries;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Hosts;
+namespace Cavra.Actors.Application.Hosts;
 
 /// <summary>Changes the host inventory.</summary>
 public sealed class HostEditor(

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Operations;
+using Cavra.Actors.Operations;
+
+namespace Cavra.Actors.Application.Operations;
 
 /// <summary>The flags that exist and their first values (configuration section <c>FeatureFlags</c>; both true).</summary>
 public sealed record FeatureFlagDefaults

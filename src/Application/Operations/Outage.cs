@@ -1,7 +1,7 @@
 using System.Data.Common;
 using Cavra.Actors.Queries;
 
-namespace Cavra.Actors.Operations;
+namespace Cavra.Actors.Application.Operations;
 
 /// <summary>Which exceptions mean that something needed is away for the moment, so that the caller may try again.</summary>
 public static class Outage

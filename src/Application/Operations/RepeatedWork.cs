@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Hosting;
 
-namespace Cavra.Actors.Operations;
+namespace Cavra.Actors.Application.Operations;
 
 /// <summary>Background work that looks at intervals. A look that fails never ends the host: the next one may succeed.</summary>
 /// <param name="interval">Between two looks.</param>

@@ -1,9 +1,11 @@
 using System.Security.Cryptography;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 
-namespace Cavra.Actors.Policy;
+namespace Cavra.Actors.Application.Policy;
 
 /// <summary>Proposes changes of a tenant's policy; the one in force stays until an admin accepts another.</summary>
 public sealed class PolicyProposer(IPolicyProposals proposals, PolicyDataSource policy, TimeProvider time)

@@ -1,7 +1,7 @@
 using Cavra.Actors.Identity;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Registries;
+namespace Cavra.Actors.Application.Registries;
 
 /// <summary>Who changes something.</summary>
 /// <param name="Actor">Who it is.</param>

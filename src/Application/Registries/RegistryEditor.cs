@@ -1,6 +1,7 @@
 using Cavra.Actors.Queries;
+using Cavra.Actors.Registries;
 
-namespace Cavra.Actors.Registries;
+namespace Cavra.Actors.Application.Registries;
 
 /// <summary>How people are told about things of one kind.</summary>
 /// <param name="A">One of them: <c>a host</c>.</param>

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.MadeUp;
+namespace Cavra.Actors.Application.SampleData;
 
 /// <summary>Numbers that look like chance and are the same for the same seed, in each process and release (SplitMix64).</summary>
 internal sealed class Dice(ulong seed, ulong number)

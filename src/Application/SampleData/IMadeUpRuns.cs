@@ -1,4 +1,4 @@
-namespace Cavra.Actors.MadeUp;
+namespace Cavra.Actors.Application.SampleData;
 
 /// <summary>Takes made-up runs away again, which is more than a host may do with real ones.</summary>
 public interface IMadeUpRuns

@@ -1,16 +1,17 @@
 using System.Collections.Concurrent;
-using Cavra.Actors.BreakGlass;
+using Cavra.Actors.Domain.BreakGlass;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
-using Cavra.Actors.Plans;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.MadeUp;
+namespace Cavra.Actors.Application.SampleData;
 
 /// <summary>
 /// Months of runs that never were, for people who try the product: planned by the runbooks and the policy in force, played through the machines of

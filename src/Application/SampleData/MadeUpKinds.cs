@@ -1,6 +1,6 @@
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.MadeUp;
+namespace Cavra.Actors.Application.SampleData;
 
 /// <summary>A kind of run that the made-up team does again and again.</summary>
 /// <param name="Weight">How often, beside the others.</param>

@@ -1,6 +1,7 @@
 using Cavra.Actors.Identity;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.MadeUp;
+namespace Cavra.Actors.Application.SampleData;
 
 /// <summary>The people of the made-up history. None of them can sign in.</summary>
 internal static class MadeUpPeople
@@ -27,6 +28,6 @@ internal static class MadeUpPeople
         Tenant = Tenant,
         Roles = ["operator"],
         Owner = "amara",
-        Source = Sessions.SessionSource.Agent,
+        Source = SessionSource.Agent,
     };
 }

@@ -1,7 +1,7 @@
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.MadeUp;
+namespace Cavra.Actors.Application.SampleData;
 
 /// <summary>What is to become of a run that never was.</summary>
 internal sealed record MadeUpRun

@@ -1,11 +1,13 @@
 using Cavra.Actors.BreakGlass;
+using Cavra.Actors.Domain.BreakGlass;
+using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.MadeUp;
+namespace Cavra.Actors.Application.SampleData;
 
 /// <summary>A made-up run that was stored.</summary>
 internal sealed record WrittenRun(SessionId Id, string Ticket, SessionSource Source, DateTimeOffset At, SessionState State);

@@ -1,9 +1,11 @@
 using Cavra.Actors.Approvals;
-using Cavra.Actors.MadeUp;
+using Cavra.Actors.Domain.Approvals;
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Application.SampleData;
 
 /// <summary>What people do to a made-up run.</summary>
 internal sealed partial class Playback

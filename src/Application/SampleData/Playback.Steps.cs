@@ -1,7 +1,8 @@
-using Cavra.Actors.MadeUp;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Application.SampleData;
 
 /// <summary>What a worker would have told of a made-up run's steps.</summary>
 internal sealed partial class Playback

@@ -1,12 +1,16 @@
 using Cavra.Actors.Approvals;
-using Cavra.Actors.MadeUp;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Sessions;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Application.SampleData;
 
 /// <summary>
 /// Plays a made-up run through the state machines of real ones, in made-up time: what is stored is what a real run would have stored, with its

@@ -1,8 +1,9 @@
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Sessions.Starting;
+namespace Cavra.Actors.Application.Sessions;
 
 /// <summary>A session that somebody or something wants to start.</summary>
 /// <param name="Request">Who asks for which runbook, with which inputs.</param>

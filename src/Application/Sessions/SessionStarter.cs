@@ -1,14 +1,16 @@
-using Cavra.Actors.Accounts;
+using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.BreakGlass;
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
-using Cavra.Actors.Plans;
 using Cavra.Actors.Policy.Emergencies;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Sessions.Starting;
+namespace Cavra.Actors.Application.Sessions;
 
 /// <summary>
 /// Starts a session: plan, number, session, in this order; the session's own commit makes it real. People, service accounts,

@@ -1,6 +1,7 @@
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sources;
 
-namespace Cavra.Actors.Sources;
+namespace Cavra.Actors.Application.Sources;
 
 /// <summary>Repositories, as this host reaches them.</summary>
 public interface ISourceRepository

@@ -1,8 +1,11 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Domain.Sources;
 using Cavra.Actors.Registries;
+using Cavra.Actors.Sources;
 
-namespace Cavra.Actors.Sources;
+namespace Cavra.Actors.Application.Sources;
 
 /// <summary>Changes the repositories that a tenant follows.</summary>
 public sealed class SourceEditor(

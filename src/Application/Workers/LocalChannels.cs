@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
+using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.Workers;
+namespace Cavra.Actors.Application.Workers;
 
 /// <summary>
 /// The channels of workers that end in this process, by the references that their grains have. A grain on the same silo hands its frames over

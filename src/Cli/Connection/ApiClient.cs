@@ -1,7 +1,7 @@
-using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.StepConnectors;
 using System.Net;
 using System.Net.Http.Headers;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Runbooks.StepConnectors;
 
 namespace Cavra.Actors.Cli.Connection;
 

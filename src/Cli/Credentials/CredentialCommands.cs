@@ -3,7 +3,7 @@ using System.Net.Http.Headers;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Memory;
 
 namespace Cavra.Actors.Cli.Credentials;
 

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Net.Http.Headers;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Hosts.Import;
+using Cavra.Actors.Importers.Inventories;
 
 namespace Cavra.Actors.Cli.Hosts;
 

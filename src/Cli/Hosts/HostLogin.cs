@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors.Ssh;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Hosts;

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Cavra.Actors.Hosts;
+using Cavra.Actors.Runbooks.Hosts;
 
 namespace Cavra.Actors.Cli.Hosts;
 

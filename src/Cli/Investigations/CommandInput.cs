@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
 using System.Text.RegularExpressions;
 using System.Text.Unicode;
-using Cavra.Actors.Commands;
+using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 

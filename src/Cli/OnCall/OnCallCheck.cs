@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.OnCall;
-using Cavra.Actors.Schedules;
+using Cavra.Actors.Domain.OnCall;
+using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.OnCall;
 

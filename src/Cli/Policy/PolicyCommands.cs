@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Cases;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 
 namespace Cavra.Actors.Cli.Policy;

@@ -1,7 +1,8 @@
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Importers;
+using Cavra.Actors.Runbooks.Model;
 
-namespace Cavra.Actors.Cli.Runbooks.Import;
+namespace Cavra.Actors.Cli.Runbooks;
 
 /// <summary>Writes what is made of a file with many jobs, and says what a person does next.</summary>
 internal static class FolderImport

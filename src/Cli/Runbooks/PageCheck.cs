@@ -1,9 +1,10 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Pages;
-using Cavra.Actors.StepConnectors;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors;
 
 namespace Cavra.Actors.Cli.Runbooks;
 

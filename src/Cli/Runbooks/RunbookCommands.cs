@@ -1,9 +1,8 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Investigations;
-using Cavra.Actors.Cli.Runbooks.Import;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.Runbooks;
 

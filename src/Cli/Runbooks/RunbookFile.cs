@@ -3,7 +3,8 @@ using System.Text.RegularExpressions;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Redaction;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Uses;
 
 namespace Cavra.Actors.Cli.Runbooks;
 

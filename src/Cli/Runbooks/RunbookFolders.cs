@@ -1,7 +1,7 @@
 using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Cli.Runbooks;

@@ -1,10 +1,11 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
-using Cavra.Actors.Cli.Runbooks.Import.Awx;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Importers;
+using Cavra.Actors.Importers.Awx;
+using Cavra.Actors.Runbooks.Model;
 
-namespace Cavra.Actors.Cli.Runbooks.Import;
+namespace Cavra.Actors.Cli.Runbooks;
 
 /// <summary><c>cavra runbook import</c>: needs the file only, neither network nor installation.</summary>
 internal static partial class RunbookImport

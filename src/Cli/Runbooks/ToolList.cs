@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.StepConnectors;
-using Cavra.Actors.StepConnectors.Mcp;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepConnectors.Mcp;
 using ModelContextProtocol;
 using ModelContextProtocol.Client;
 

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Security.Cryptography;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Cli.Runs;

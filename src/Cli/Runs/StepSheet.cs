@@ -1,5 +1,5 @@
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;

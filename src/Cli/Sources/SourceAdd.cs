@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.Sources;
 

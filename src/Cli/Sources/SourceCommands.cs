@@ -2,6 +2,7 @@ using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.Sources;
 

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.Terminal;
 

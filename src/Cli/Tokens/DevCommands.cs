@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Keys;
 
 namespace Cavra.Actors.Cli.Tokens;
 

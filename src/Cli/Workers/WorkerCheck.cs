@@ -1,8 +1,8 @@
-using Cavra.Actors.Cli.Terminal;
 using System.CommandLine;
 using System.Diagnostics;
-using Cavra.Actors.Cli.Up;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Cli.Dev.Up;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Installation.Runtime;
 
 namespace Cavra.Actors.Cli.Workers;
 

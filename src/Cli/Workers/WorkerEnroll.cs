@@ -2,8 +2,10 @@ using System.Buffers.Text;
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Credentials;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Credentials.Memory;
+using Cavra.Actors.Credentials.Sealed;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Keys;
 
 namespace Cavra.Actors.Cli.Workers;
 

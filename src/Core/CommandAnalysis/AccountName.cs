@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace Cavra.Actors.Commands;
+namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>Validates the name of an operating system account on a host.</summary>
 internal static class AccountName

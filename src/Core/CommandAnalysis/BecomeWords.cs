@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands;
+namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>What <c>sudo</c> or <c>doas</c> is asked to do by its words: which account, and where the command begins.</summary>
 /// <param name="Account">The account that the command gets.</param>

@@ -1,7 +1,7 @@
-using Cavra.Actors.Commands.Reading;
+using Cavra.Actors.CommandAnalysis.Reading;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Commands;
+namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>
 /// Finds every program that a step may start: behind wrappers, in shell scripts, in <c>find -exec</c>. Works on argument vectors after quoting is

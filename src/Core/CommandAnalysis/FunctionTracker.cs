@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands;
+namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>The functions that are certain to be defined where a command stands, and the outermost function that contains it.</summary>
 internal sealed record FunctionScope(ImmutableHashSet<string> Defined, string? Owner);

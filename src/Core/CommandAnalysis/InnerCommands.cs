@@ -1,6 +1,6 @@
-using Cavra.Actors.Commands.Code;
+using Cavra.Actors.CommandAnalysis.Code;
 
-namespace Cavra.Actors.Commands;
+namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>Commands that stand in another command's arguments as words of their own.</summary>
 internal static class InnerCommands

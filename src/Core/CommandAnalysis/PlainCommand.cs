@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands;
+namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>Finds scripts that are one plain command: those need no shell and so run under every profile.</summary>
 public static class PlainCommand

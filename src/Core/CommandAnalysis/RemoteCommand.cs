@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace Cavra.Actors.Commands;
+namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>What a program starts elsewhere: on another machine (<c>ssh</c>) or in a container (<c>docker exec</c>, <c>kubectl exec</c>).</summary>
 internal static class RemoteCommand

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands;
+namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>The program that a script names in its first line, <c>#!/bin/bash -e</c>.</summary>
 public sealed class ScriptInterpreter

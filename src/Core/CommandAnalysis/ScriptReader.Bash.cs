@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands;
+namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>What bash adds to a plain shell: <c>[[ ]]</c>, <c>(( ))</c>, arrays and <c>$'...'</c>.</summary>
 internal sealed partial class ScriptReader

@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace Cavra.Actors.Commands;
+namespace Cavra.Actors.CommandAnalysis;
 
 internal sealed partial class ScriptReader
 {

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands;
+namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>Reads the list of commands of one script text: separators, keywords, redirections, here-documents. Words are in the other part.</summary>
 internal sealed partial class ScriptReader

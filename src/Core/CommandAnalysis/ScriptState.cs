@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands;
+namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>What the readers of one script and of the scripts nested in it collect together.</summary>
 internal sealed class ScriptState

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands;
+namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>
 /// Takes a POSIX shell script apart into simple commands without running anything. It need not know what a script computes, only which programs

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands;
+namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>One word of a command after quoting is taken off.</summary>
 /// <param name="Text">The literal text; for a dynamic word only the literal pieces of it.</param>

@@ -1,6 +1,6 @@
-using Cavra.Actors.Commands.Sql;
+using Cavra.Actors.CommandAnalysis.Sql;
 
-namespace Cavra.Actors.Commands;
+namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>Finds the SQL in the arguments of database clients, with any options, so that policy rules can match it.</summary>
 internal static class SqlArguments

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Commands.Sql;
+using Cavra.Actors.CommandAnalysis.Sql;
 
-namespace Cavra.Actors.Commands;
+namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>
 /// Finds the kinds of statement that policy rules match, wherever they occur in a text. Comments and strings are skipped, except for strings that

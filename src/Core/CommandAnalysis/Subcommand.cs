@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
-using Cavra.Actors.Commands.Reading;
+using Cavra.Actors.CommandAnalysis.Reading;
 
-namespace Cavra.Actors.Commands;
+namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>
 /// What a command tells its program to do, and with what: <c>delete</c> and <c>pod web-1</c> in <c>kubectl -n shop delete pod web-1</c>.

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands;
+namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>Characters of the private use area that stand for templates while a text is read; the readers carry them along like letters.</summary>
 internal static class TemplateMark

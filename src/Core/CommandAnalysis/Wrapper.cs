@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 
-namespace Cavra.Actors.Commands;
+namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>A program that runs another one given in its arguments.</summary>
 /// <param name="ValueOptions">Options that take the next word as value.</param>

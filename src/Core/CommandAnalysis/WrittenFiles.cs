@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
-using Cavra.Actors.Commands.Reading;
+using Cavra.Actors.CommandAnalysis.Reading;
 
-namespace Cavra.Actors.Commands;
+namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>
 /// The files that a command writes or removes, for programs that are known to touch no others. An entry of the allow-list with <c>writes</c> lets

@@ -1,7 +1,7 @@
-using Cavra.Actors.Commands;
 using System.Buffers;
+using Cavra.Actors.CommandAnalysis;
 
-namespace Cavra.Actors.Cli.Runbooks.Import;
+namespace Cavra.Actors.Importers;
 
 /// <summary>
 /// Other tools put an input's value into the text of a script, where a shell then removes quotes and fills in variables. Here a value stays data, so

@@ -1,7 +1,8 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 
-namespace Cavra.Actors.Cli.Runbooks.Import;
+namespace Cavra.Actors.Importers;
 
 /// <summary>
 /// Writes a draft until the runbook loader finds it good. What the loader refuses is restricted or taken out, and named, so that each rule stands in

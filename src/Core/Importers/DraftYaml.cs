@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 
-namespace Cavra.Actors.Cli.Runbooks.Import;
+namespace Cavra.Actors.Importers;
 
 /// <summary>Writes a draft as its author would: plain words without quotes, scripts as blocks, an empty line between steps.</summary>
 internal sealed partial class DraftYaml

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Cli.Runbooks.Import;
+namespace Cavra.Actors.Importers;
 
 /// <summary>Ends an import: the file cannot become a runbook at all.</summary>
 /// <param name="code">Stable code, for scripts.</param>

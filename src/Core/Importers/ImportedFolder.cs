@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Cli.Runbooks.Import;
+namespace Cavra.Actors.Importers;
 
 /// <summary>What is made of a file that holds many jobs.</summary>
 /// <param name="Files">Runbooks, and what belongs to them.</param>

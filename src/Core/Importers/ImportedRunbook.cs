@@ -1,8 +1,8 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Cli.Runbooks.Import.Ansible;
-using Cavra.Actors.Cli.Runbooks.Import.Rundeck;
+using Cavra.Actors.Importers.Ansible;
+using Cavra.Actors.Importers.Rundeck;
 
-namespace Cavra.Actors.Cli.Runbooks.Import;
+namespace Cavra.Actors.Importers;
 
 /// <summary>A runbook that is made of another tool's file, and the parts of that file which it does not have.</summary>
 /// <param name="Text">The runbook, good for the loader.</param>

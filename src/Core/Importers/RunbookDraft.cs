@@ -1,12 +1,12 @@
 using Cavra.Actors.Hosts;
 
-namespace Cavra.Actors.Cli.Runbooks.Import;
+namespace Cavra.Actors.Importers;
 
 /// <summary>A part of the file that the runbook does not have.</summary>
 /// <param name="Line">Where it stands.</param>
 /// <param name="What">What it is.</param>
 /// <param name="Instead">What to write instead.</param>
-/// <param name="IsOpen">Whether it decides what runs, so that the runbook waits for a person (<see cref="Cavra.Actors.Runbooks.OpenPoint"/>).</param>
+/// <param name="IsOpen">Whether it decides what runs, so that the runbook waits for a person (<see cref="Runbooks.Model.OpenPoint"/>).</param>
 internal sealed record MissingPart(int Line, string What, string Instead, bool IsOpen = false);
 
 /// <summary>A runbook while it is made from another tool's file.</summary>

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Cavra.Actors.Cli.Runbooks.Import;
+namespace Cavra.Actors.Importers;
 
 /// <summary>What a reference in another tool's script stands for.</summary>
 internal abstract record ScriptReference;

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Cli.Runbooks.Import;
+namespace Cavra.Actors.Importers;
 
 /// <summary>Secrets of a file become credentials that a person stores; their values are never copied.</summary>
 internal static class Secrets

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Cli.Runbooks.Import;
+namespace Cavra.Actors.Importers;
 
 /// <summary>
 /// Reads JSON into the shape of the YAML form. It has no aliases, so values need no limit but the file's: an export has hundreds of thousands.

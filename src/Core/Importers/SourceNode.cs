@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Cli.Runbooks.Import;
+namespace Cavra.Actors.Importers;
 
 /// <summary>A value of the file that is imported, whether it is written in YAML or XML.</summary>
 /// <param name="Line">Where it stands, counted from 1.</param>

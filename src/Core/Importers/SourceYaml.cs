@@ -1,8 +1,8 @@
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
-namespace Cavra.Actors.Cli.Runbooks.Import;
+namespace Cavra.Actors.Importers;
 
 /// <summary>
 /// Reads YAML of other tools. Unlike a runbook it may have tags, which mark secrets; aliases count as copies, so that a bomb meets the limit.

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Commands;
+using Cavra.Actors.CommandAnalysis;
 
-namespace Cavra.Actors.Cli.Runbooks.Import;
+namespace Cavra.Actors.Importers;
 
 /// <summary>
 /// Gives a step its command: as a list of words, as a script for /bin/sh, or as an argument of the interpreter that the script names.

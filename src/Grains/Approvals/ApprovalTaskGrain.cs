@@ -1,3 +1,6 @@
+using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Approvals;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
@@ -5,7 +8,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Approvals;
+namespace Cavra.Actors.Grains.Approvals;
 
 /// <summary>
 /// The shell around <see cref="ApprovalMachine"/>: decide, store row with audit and outbox in one transaction, apply, answer, then nudge the session.

@@ -1,7 +1,10 @@
 using System.Text.Json.Nodes;
+using Cavra.Actors.Application.Assurance;
+using Cavra.Actors.Assurance;
+using Cavra.Actors.Grains.Assurance.Workers;
 using Cavra.Actors.Identity;
 
-namespace Cavra.Actors.Assurance;
+namespace Cavra.Actors.Grains.Assurance;
 
 /// <summary>Keeps what people say of notifications, alerts and retries. An id that nobody knows is refused.</summary>
 internal static class Acknowledgements

@@ -1,10 +1,12 @@
+using Cavra.Actors.BreakGlass;
+using Cavra.Actors.Domain.BreakGlass;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Wire;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.BreakGlass;
+namespace Cavra.Actors.Grains.BreakGlass;
 
 /// <summary>
 /// The shell around <see cref="BreakGlassMachine"/>: decide, store the row with audit and outbox in one transaction, apply, answer. Ends by a durable

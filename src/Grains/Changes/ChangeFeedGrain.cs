@@ -1,8 +1,9 @@
+using Cavra.Actors.Changes;
 using Cavra.Actors.Identity;
 using Microsoft.Extensions.Logging;
 using Orleans.Utilities;
 
-namespace Cavra.Actors.Changes;
+namespace Cavra.Actors.Grains.Changes;
 
 /// <summary>The followers of one tenant's changes, in memory: they come back by themselves after this activation ended.</summary>
 [GrainType("changefeed")]

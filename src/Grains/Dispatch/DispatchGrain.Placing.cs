@@ -1,8 +1,9 @@
+using Cavra.Actors.Domain.Dispatch;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Dispatch;
+namespace Cavra.Actors.Grains.Dispatch;
 
 /// <summary>Reserving places: at once for a session that asks, later for those that wait, the oldest that fits first.</summary>
 internal sealed partial class DispatchGrain
@@ -156,7 +157,7 @@ internal sealed partial class DispatchGrain
         GiveBack(offer.Worker, offer.Needs, offer.Reservation);
     }
 
-    private void GiveBack(Identity.WorkerId worker, SessionNeeds needs, long reservation) =>
+    private void GiveBack(Cavra.Actors.Identity.WorkerId worker, SessionNeeds needs, long reservation) =>
         _ = Quietly(GrainFactory.GetGrain<IAgentWorker>(worker.Value).GiveBack(needs.Request.Assignment, reservation));
 
     private async Task Quietly(Task call)
@@ -172,7 +173,7 @@ internal sealed partial class DispatchGrain
     }
 
     [LoggerMessage(2121, LogLevel.Warning, "worker {WorkerId} could not be asked for a place")]
-    private partial void LogWorkerNotAsked(Exception error, Identity.WorkerId workerId);
+    private partial void LogWorkerNotAsked(Exception error, Cavra.Actors.Identity.WorkerId workerId);
 
     [LoggerMessage(2122, LogLevel.Warning, "dispatcher {Key}: the worker directory did not answer; what is known of workers is kept")]
     private partial void LogListFailed(Exception error, string key);

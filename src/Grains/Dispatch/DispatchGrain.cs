@@ -1,9 +1,13 @@
+using Cavra.Actors.Dispatch;
+using Cavra.Actors.Domain.Dispatch;
+using Cavra.Actors.Domain.Workers;
+using Cavra.Actors.Grains.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Dispatch;
+namespace Cavra.Actors.Grains.Dispatch;
 
 /// <summary>
 /// The shell around queue, roster and matching. Reentrant: a place is asked of a worker while others ask here. Holds nothing durable; a place that

@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using Cavra.Actors.Domain.Dispatch;
 
-namespace Cavra.Actors.Dispatch;
+namespace Cavra.Actors.Grains.Dispatch;
 
 /// <summary>
 /// How the dispatchers of this host stand, as gauges: how many sessions wait, for how long, and what keeps workers from taking them.

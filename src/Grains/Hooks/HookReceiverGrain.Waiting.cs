@@ -1,7 +1,10 @@
+using Cavra.Actors.Application.Hooks;
+using Cavra.Actors.Domain.Hooks;
+using Cavra.Actors.Hooks;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 
-namespace Cavra.Actors.Hooks;
+namespace Cavra.Actors.Grains.Hooks;
 
 /// <content>What a hook does without a delivery: alerts that waited start in their order, and runs whose alert fell silent end.</content>
 internal sealed partial class HookReceiverGrain

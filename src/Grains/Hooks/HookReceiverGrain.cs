@@ -1,12 +1,14 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Application.Sessions;
+using Cavra.Actors.Domain.Hooks;
+using Cavra.Actors.Hooks;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Sessions.Starting;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Hooks;
+namespace Cavra.Actors.Grains.Hooks;
 
 /// <summary>
 /// Handles the deliveries of a hook in turn, so that its limits hold. Runs are started first and recorded after: a source that got no answer delivers

@@ -1,7 +1,8 @@
 using System.Diagnostics.Metrics;
+using Cavra.Actors.Hooks;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Hooks;
+namespace Cavra.Actors.Grains.Hooks;
 
 /// <summary>Why a waiting alert started nothing, beyond the refusals of any start.</summary>
 internal static class WaitEnd

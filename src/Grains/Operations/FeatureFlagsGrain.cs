@@ -1,9 +1,12 @@
+using Cavra.Actors.Application.Operations;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Operations;
+namespace Cavra.Actors.Grains.Operations;
 
 /// <summary>The installation's switches: rows in the store, all of them in memory.</summary>
 [GrainType("featureflags")]

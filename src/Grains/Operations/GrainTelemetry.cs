@@ -1,10 +1,10 @@
-using Cavra.Actors.Dispatch;
-using Cavra.Actors.Hooks;
-using Cavra.Actors.Schedules;
-using Cavra.Actors.Sessions;
+using Cavra.Actors.Grains.Dispatch;
+using Cavra.Actors.Grains.Hooks;
+using Cavra.Actors.Grains.Schedules;
+using Cavra.Actors.Grains.Sessions.Telemetry;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Cavra.Actors.Operations;
+namespace Cavra.Actors.Grains.Operations;
 
 /// <summary>
 /// What grains tell operators. Needs a <see cref="System.Diagnostics.Metrics.Meter"/> and loggers; grains run without any of it too.

@@ -1,11 +1,12 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Journal;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Operations;
+namespace Cavra.Actors.Grains.Operations;
 
 /// <summary>
 /// Wakes what must not sleep. The first sweep after a start nudges everything that lives, since no activation is left to do it; each minute a durable

@@ -1,4 +1,7 @@
-namespace Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Uses;
+
+namespace Cavra.Actors.Grains.Runbooks;
 
 /// <summary>A catalog as it will be when a commit is stored: its runbooks may use each other.</summary>
 internal sealed class CatalogAfter(

@@ -1,6 +1,8 @@
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Grains.Runbooks;
 
 /// <summary>A stored version together with what its text means.</summary>
 internal sealed record CatalogEntry(RunbookDocument Document, Runbook Runbook)

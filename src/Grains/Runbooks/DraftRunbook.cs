@@ -1,6 +1,9 @@
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Uses;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Grains.Runbooks;
 
 /// <summary>
 /// A runbook as it stands in an editor. Nobody has given its inputs yet: each that has no default stands in the plan by its name, so that there is

@@ -1,6 +1,6 @@
 using Cavra.Actors.Identity;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Grains.Runbooks;
 
 /// <summary>Runs the CPU-bound part of planning outside the catalog grain, which handles one turn at a time for a whole tenant.</summary>
 public interface IPlanThreads

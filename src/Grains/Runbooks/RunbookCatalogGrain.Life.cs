@@ -1,9 +1,11 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Grains.Runbooks;
 
 /// <summary>Lists by pages; runbooks that are retired, restored and removed.</summary>
 internal sealed partial class RunbookCatalogGrain

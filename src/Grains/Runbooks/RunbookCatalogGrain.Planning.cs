@@ -1,11 +1,14 @@
 using Cavra.Actors.BreakGlass;
-using Cavra.Actors.Expressions;
-using Cavra.Actors.Plans;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Domain.Sessions;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Requirements;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Expressions;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Grains.Runbooks;
 
 /// <summary>
 /// The parts of planning that can take long. They run on <see cref="IPlanThreads"/> and get only immutable values, because other requests

@@ -1,9 +1,12 @@
+using Cavra.Actors.Domain.Sources;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sources;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Grains.Runbooks;
 
 /// <summary>Runbooks that follow a repository: a commit is stored whole, or not at all.</summary>
 internal sealed partial class RunbookCatalogGrain

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Grains.Runbooks;
 
 /// <summary>Runbooks that use others.</summary>
 internal sealed partial class RunbookCatalogGrain

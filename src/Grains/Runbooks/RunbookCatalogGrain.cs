@@ -1,25 +1,29 @@
-using Cavra.Actors.Registries;
+using Cavra.Actors.Application.Clock;
 using Cavra.Actors.ChangeRecords;
-using Cavra.Actors.Clock;
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Sessions;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Inputs;
 using Cavra.Actors.Journal;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Operations;
-using Cavra.Actors.Plans;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Registries;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Sources;
-using Cavra.Actors.StepData;
 using Cavra.Actors.Subjects;
 using Cavra.Actors.Wire;
-using Cavra.Actors.Workers;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Grains.Runbooks;
 
 /// <summary>A tenant's runbooks: newest versions in memory, plans made from them cached.</summary>
 [GrainType("runbookcatalog")]

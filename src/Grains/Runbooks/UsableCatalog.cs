@@ -1,4 +1,7 @@
-namespace Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Uses;
+
+namespace Cavra.Actors.Grains.Runbooks;
 
 /// <summary>The newest versions of those runbooks that may start.</summary>
 internal sealed class UsableCatalog(

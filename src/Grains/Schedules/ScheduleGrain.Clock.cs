@@ -1,11 +1,13 @@
+using Cavra.Actors.Application.Sessions;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Sessions.Starting;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Schedules;
+namespace Cavra.Actors.Grains.Schedules;
 
 /// <content>What a schedule does by itself: a start is stored as begun, carried out under a key of its own, and stored as ended.</content>
 internal sealed partial class ScheduleGrain

@@ -1,13 +1,16 @@
-using Cavra.Actors.Clock;
+using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Application.Sessions;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Sessions.Starting;
 using Cavra.Actors.Wire;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Schedules;
+namespace Cavra.Actors.Grains.Schedules;
 
 /// <summary>
 /// The shell around <see cref="ScheduleLook"/>: what people change is stored here, and a durable reminder wakes it at its next date. By the

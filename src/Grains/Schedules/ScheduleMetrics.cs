@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
+using Cavra.Actors.Schedules;
 
-namespace Cavra.Actors.Schedules;
+namespace Cavra.Actors.Grains.Schedules;
 
 /// <summary>What became of schedules' dates.</summary>
 internal sealed class ScheduleMetrics

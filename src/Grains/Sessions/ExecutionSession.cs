@@ -1,20 +1,27 @@
+using Cavra.Actors.Application.Clock;
 using Cavra.Actors.ChangeRecords;
-using Cavra.Actors.Clock;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Dispatch;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Sessions;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Domain.Sessions.Views;
+using Cavra.Actors.Grains.Sessions.Telemetry;
+using Cavra.Actors.Grains.Workers;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Operations;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>
 /// One session: decides by <see cref="SessionMachine"/>, commits by <see cref="StoredSession"/>, answers, and lets <see cref="SessionEffects"/> make

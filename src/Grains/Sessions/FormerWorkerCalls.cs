@@ -1,7 +1,7 @@
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>
 /// Calls to a worker's grain which may live on a silo of the release before, while hosts are replaced one by one. That silo answers a call that

@@ -1,8 +1,12 @@
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>A batch of frames, decided one after the other on top of each other, to be made durable together.</summary>
 internal sealed class ReportedFrames(Session session, WorkerId worker, DecisionContext decisionContext, string? traceId)

@@ -1,7 +1,10 @@
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Policy;
-using Cavra.Actors.StepData;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>
 /// The second judge saw a step with names where earlier steps' values belong. It is asked again when the values are there, before any person is.

@@ -1,7 +1,9 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>Opens the approval task of the session's open gate, takes over what it says, and voids tasks that the session left undecided.</summary>
 internal sealed class SessionApprovals(SessionContext context, StoredSession stored, SessionTargetLocks targets)

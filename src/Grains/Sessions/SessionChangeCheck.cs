@@ -1,11 +1,13 @@
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.ChangeRecords;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Grains.Runbooks;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Targets;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>Reads the ticket's change record right before a run's first change, and gives it to the state machine.</summary>
 internal sealed class SessionChangeCheck(

@@ -1,8 +1,13 @@
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Domain.Sessions.Views;
+using Cavra.Actors.Grains.Sessions.Telemetry;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>Carries out what a person asks: decides, commits, and answers with the session afterwards or a refusal.</summary>
 internal sealed class SessionCommandHandler(

@@ -1,9 +1,10 @@
-using Cavra.Actors.Clock;
+using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Domain.Sessions;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>What the parts of one activation share: its id, the clock, other grains, and what the timer has to try again.</summary>
 internal sealed class SessionContext(

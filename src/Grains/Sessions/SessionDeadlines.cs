@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Sessions;
+using Cavra.Actors.Domain.Sessions.Machine;
+
+namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>The activation's timer and its durable reminder: set to the next moment at which time alone may change something.</summary>
 /// <param name="tick">Compares now with the deadlines in the session's state.</param>

@@ -1,6 +1,8 @@
 using Cavra.Actors.Dispatch;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>Finds a worker for the session, and takes the request back when none is wanted any more.</summary>
 internal sealed class SessionDispatch(SessionContext context, StoredSession stored, SessionTargetLocks targets)

@@ -1,6 +1,8 @@
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Journal;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>
 /// Makes the world match the session's state: workers, dispatcher, approval tasks, target locks. Every effect is idempotent by a key from the state,

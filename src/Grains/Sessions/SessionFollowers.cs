@@ -1,6 +1,7 @@
 using Cavra.Actors.Journal;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>
 /// Who is told what a session commits. One message to a follower is under way at a time, and what happens meanwhile waits for the next one, up to a

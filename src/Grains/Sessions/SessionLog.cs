@@ -1,7 +1,7 @@
 using Cavra.Actors.Identity;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>What a session's grain logs.</summary>
 internal static partial class SessionLog

@@ -1,10 +1,12 @@
 using Cavra.Actors.Dispatch;
-using Cavra.Actors.Journal;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>
 /// Takes the session's targets and gives them back. A decision that needs them is made twice: once to see that it does, once with the answer; so a

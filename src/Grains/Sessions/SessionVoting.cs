@@ -1,8 +1,10 @@
 using System.Security.Cryptography;
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>
 /// A vote: the approval task judges it, the session takes over what the task then says. The session reads the task first, so that a decision or an

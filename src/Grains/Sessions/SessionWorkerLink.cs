@@ -1,9 +1,11 @@
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>
 /// Keeps the workers' grains informed: what the present worker has to do, and that a former one is free. What is remembered here only saves repeats;

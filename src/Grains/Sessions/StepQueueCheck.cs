@@ -1,6 +1,7 @@
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>
 /// Whether a late step waits for its turn: a worker runs as many steps at once as it said, and lets others wait (docs/adr/0019). Asked for only when

@@ -1,7 +1,12 @@
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Grains.Sessions;
 
 internal sealed partial class StoredSession
 {

@@ -1,10 +1,13 @@
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Domain.Sessions.Views;
+using Cavra.Actors.Grains.Sessions.Telemetry;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Journal;
 using Cavra.Actors.Operations;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>The session as it stands in the store: loaded when it is not known, changed by its commits alone.</summary>
 /// <param name="policy">The policy data in force for decisions.</param>

@@ -1,12 +1,17 @@
-using Cavra.Actors.Hosts;
-using Cavra.Actors.Hosts.Import;
+using Cavra.Actors.Application.Hosts;
+using Cavra.Actors.Application.Policy;
+using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Application.Sources;
+using Cavra.Actors.Domain.Sources;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Importers.Inventories;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
-using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sources;
 
-namespace Cavra.Actors.Sources;
+namespace Cavra.Actors.Grains.Sources;
 
 /// <summary>What became of a commit.</summary>
 /// <param name="Runbooks">Of its runbooks.</param>

@@ -1,7 +1,10 @@
+using Cavra.Actors.Application.Sources;
+using Cavra.Actors.Domain.Sources;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Sources;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Sources;
+namespace Cavra.Actors.Grains.Sources;
 
 /// <summary>
 /// Looks at a repository and brings its newest commit to the catalog, whole or not at all. What is stored says how far it came, so that whichever

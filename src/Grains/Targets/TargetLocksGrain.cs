@@ -1,10 +1,12 @@
 using Cavra.Actors.Dispatch;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Targets;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Journal;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Targets;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Targets;
+namespace Cavra.Actors.Grains.Targets;
 
 /// <summary>
 /// The shell around the queue. A lock's row says who took a target; whether that session still may act on it, the session itself is asked, and only

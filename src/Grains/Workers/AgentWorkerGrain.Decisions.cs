@@ -1,9 +1,12 @@
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Wire;
+using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.Workers;
+namespace Cavra.Actors.Grains.Workers;
 
 /// <summary>Writing: decisions before they count, observations after. One write at a time; the row's version is the fence.</summary>
 internal sealed partial class AgentWorkerGrain

@@ -1,9 +1,11 @@
 using Cavra.Actors.Dispatch;
+using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.Workers;
+namespace Cavra.Actors.Grains.Workers;
 
 /// <summary>What follows from events: channel, sessions, dispatchers and directory are told. One-way calls only.</summary>
 internal sealed partial class AgentWorkerGrain

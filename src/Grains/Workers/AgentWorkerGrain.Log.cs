@@ -3,7 +3,7 @@ using Cavra.Actors.Journal;
 using Cavra.Actors.Sessions;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Workers;
+namespace Cavra.Actors.Grains.Workers;
 
 internal sealed partial class AgentWorkerGrain
 {

@@ -1,7 +1,8 @@
+using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Workers;
+namespace Cavra.Actors.Grains.Workers;
 
 /// <summary>Sessions that wait for people need no worker: they are asked to let it go when it is wanted for something else.</summary>
 internal sealed partial class AgentWorkerGrain

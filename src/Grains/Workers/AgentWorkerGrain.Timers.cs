@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Workers;
+using Cavra.Actors.Domain.Workers;
+
+namespace Cavra.Actors.Grains.Workers;
 
 /// <summary>
 /// Deadlines: one grain timer set to the earliest. Paths that run thousands of times a second only compare with the time that it is set to. A durable

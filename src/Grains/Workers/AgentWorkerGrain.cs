@@ -1,11 +1,14 @@
+using Cavra.Actors.Application.Workers;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Journal;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
+using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Workers;
+namespace Cavra.Actors.Grains.Workers;
 
 /// <summary>
 /// The shell around <see cref="WorkerMachine"/>. Reentrant: places and frames never wait for the store; decisions (registration, drain, leaving) are

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Workers;
+namespace Cavra.Actors.Grains.Workers;
 
 /// <summary>
 /// Tells a session that its lost worker went silent instead of closing its connection. The flag travels in the request context, so that the grain

@@ -1,9 +1,11 @@
 using Cavra.Actors.Dispatch;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Journal;
+using Cavra.Actors.Workers;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Workers;
+namespace Cavra.Actors.Grains.Workers;
 
 /// <summary>
 /// Views of all workers in memory, rebuilt from the store on activation; dispatchers that watch get every change. A view here may lag in its load:

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using Cavra.Actors.Accounts;
-using Cavra.Actors.Clock;
+using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Silo.Lifetime;

@@ -1,4 +1,5 @@
 using Cavra.Actors.Accounts;
+using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Silo.Registries;
 using Cavra.Actors.Silo.Settings;
 using Microsoft.Extensions.DependencyInjection;

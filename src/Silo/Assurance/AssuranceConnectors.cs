@@ -1,6 +1,9 @@
+using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Assurance;
-using Cavra.Actors.Clock;
-using Cavra.Actors.Connectors;
+using Cavra.Actors.Notifications.Egress;
+using Cavra.Actors.Notifications.Kinds;
+using Cavra.Actors.Notifications.Sending;
+using Cavra.Actors.Notifications.Settings;
 using Cavra.Actors.Silo.Notifications;
 
 namespace Cavra.Actors.Silo.Assurance;

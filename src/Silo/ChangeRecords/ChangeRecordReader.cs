@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using Cavra.Actors.Application.Clock;
 using Cavra.Actors.ChangeRecords;
-using Cavra.Actors.Clock;
-using Cavra.Actors.Connectors;
+using Cavra.Actors.Notifications.Egress;
+using Cavra.Actors.Notifications.Sending;
+using Cavra.Actors.Notifications.Settings;
 using Cavra.Actors.Silo.Settings;
 
 namespace Cavra.Actors.Silo.ChangeRecords;

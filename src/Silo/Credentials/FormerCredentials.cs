@@ -1,5 +1,7 @@
 using Cavra.Actors.Credentials;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Credentials.Memory;
+using Cavra.Actors.Credentials.Sealed;
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Storage;
 using Cavra.Actors.Wire;

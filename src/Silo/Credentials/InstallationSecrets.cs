@@ -1,6 +1,6 @@
-using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Evidence.Signing;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Silo.Evidence;
 using Cavra.Actors.Silo.Settings;
 using Cavra.Actors.Storage;

@@ -1,4 +1,4 @@
-using Cavra.Actors.MadeUp;
+using Cavra.Actors.Application.SampleData;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Storage.Demo;
 

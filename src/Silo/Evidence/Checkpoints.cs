@@ -3,7 +3,7 @@ using System.Threading.Channels;
 using Cavra.Actors.Evidence.Anchors;
 using Cavra.Actors.Evidence.Signing;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Settings;

@@ -1,6 +1,7 @@
-using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Memory;
+using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Evidence.Signing;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Silo.Settings;
 
 namespace Cavra.Actors.Silo.Evidence;

@@ -1,5 +1,5 @@
+using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Hooks;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Silo.Lifetime;
 using Microsoft.Extensions.Logging;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json.Serialization;
-using Cavra.Actors.Hosts.Import;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Importers.Inventories;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Silo.Settings;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Net.Http.Headers;
-using Cavra.Actors.Hosts.Import;
+using Cavra.Actors.Importers.Inventories;
 
 namespace Cavra.Actors.Silo.Hosts;
 

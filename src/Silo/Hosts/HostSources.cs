@@ -1,6 +1,6 @@
-using Cavra.Actors.Hosts;
-using Cavra.Actors.Hosts.Import;
+using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Importers.Inventories;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 

@@ -1,3 +1,4 @@
+using Cavra.Actors.Grains.Operations;
 using Cavra.Actors.Operations;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

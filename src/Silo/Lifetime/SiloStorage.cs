@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
-using Cavra.Actors.Installation;
-using Cavra.Actors.Sessions;
+using Cavra.Actors.Domain.Sessions.Views;
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Silo.Changes;
 using Cavra.Actors.Silo.Credentials;
 using Cavra.Actors.Silo.Settings;

@@ -1,7 +1,7 @@
 using Cavra.Actors.Approvals;
-using Cavra.Actors.Connectors;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Journal;
+using Cavra.Actors.Notifications.Kinds;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;

@@ -1,4 +1,4 @@
-using Cavra.Actors.Connectors;
+using Cavra.Actors.Notifications.Kinds;
 using Cavra.Actors.Redaction;
 
 namespace Cavra.Actors.Silo.Notifications;

@@ -1,6 +1,9 @@
-using Cavra.Actors.Clock;
-using Cavra.Actors.Connectors;
-using Cavra.Actors.Journal;
+using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Notifications.Egress;
+using Cavra.Actors.Notifications.Kinds;
+using Cavra.Actors.Notifications.Sending;
+using Cavra.Actors.Notifications.Settings;
 using Cavra.Actors.Queries;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

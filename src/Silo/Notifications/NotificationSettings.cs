@@ -1,5 +1,5 @@
-using Cavra.Actors.Connectors;
-using Cavra.Actors.Journal;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Notifications.Settings;
 using Cavra.Actors.Silo.Settings;
 using Cavra.Actors.Storage.Notifications;
 using Microsoft.Extensions.Configuration;

@@ -1,4 +1,4 @@
-using Cavra.Actors.OnCall;
+using Cavra.Actors.Domain.OnCall;
 
 namespace Cavra.Actors.Silo.OnCall;
 

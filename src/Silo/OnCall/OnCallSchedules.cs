@@ -1,8 +1,9 @@
-using Cavra.Actors.Clock;
-using Cavra.Actors.Connectors;
+using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Application.Operations;
+using Cavra.Actors.Domain.OnCall;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Notifications.Egress;
 using Cavra.Actors.OnCall;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Settings;
 using Cavra.Actors.Subjects;

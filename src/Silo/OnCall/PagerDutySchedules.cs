@@ -1,6 +1,6 @@
 using System.Net.Http.Headers;
-using Cavra.Actors.Connectors;
-using Cavra.Actors.OnCall;
+using Cavra.Actors.Domain.OnCall;
+using Cavra.Actors.Notifications.Egress;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Silo.OnCall;

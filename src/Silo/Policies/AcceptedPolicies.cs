@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Registries;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Net.Http.Headers;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
 using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Silo.Policies;

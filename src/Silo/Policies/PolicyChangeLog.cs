@@ -1,4 +1,4 @@
-using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
 using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Silo.Policies;

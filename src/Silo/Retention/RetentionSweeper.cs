@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
+using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
 using Cavra.Actors.Sessions;

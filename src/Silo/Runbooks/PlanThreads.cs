@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
+using Cavra.Actors.Grains.Runbooks;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Runbooks;
 
 namespace Cavra.Actors.Silo.Runbooks;
 

@@ -1,5 +1,5 @@
+using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Schedules;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Settings;
 

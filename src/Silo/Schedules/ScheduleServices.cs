@@ -1,3 +1,4 @@
+using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Settings;

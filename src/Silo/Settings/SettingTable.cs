@@ -1,7 +1,7 @@
 using System.Net;
-using Cavra.Actors.Runbooks;
-using Cavra.Actors.Sessions;
-using Cavra.Actors.Workers;
+using Cavra.Actors.Domain.Sessions;
+using Cavra.Actors.Domain.Workers;
+using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Silo.Settings;
 

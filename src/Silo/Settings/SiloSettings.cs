@@ -1,10 +1,10 @@
+using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Assurance;
+using Cavra.Actors.Domain.Sessions;
+using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
-using Cavra.Actors.Sessions;
 using Cavra.Actors.Silo.Notifications;
 using Cavra.Actors.Subjects;
-using Cavra.Actors.Workers;
 using Microsoft.Extensions.Configuration;
 
 namespace Cavra.Actors.Silo.Settings;

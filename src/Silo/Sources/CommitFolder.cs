@@ -1,9 +1,11 @@
 using System.Security.Cryptography;
 using System.Text.Unicode;
-using Cavra.Actors.Hosts.Import;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Application.Sources;
+using Cavra.Actors.Importers.Inventories;
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Sources;
 

@@ -1,3 +1,4 @@
+using Cavra.Actors.Application.Sources;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sources;
 

@@ -1,6 +1,10 @@
 using System.Net;
-using Cavra.Actors.Connectors;
+using Cavra.Actors.Application.Sources;
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Memory;
+using Cavra.Actors.Credentials.Sealed;
+using Cavra.Actors.Domain.Sources;
+using Cavra.Actors.Notifications.Egress;
 using Cavra.Actors.Sources;
 using Cavra.Actors.Wire;
 

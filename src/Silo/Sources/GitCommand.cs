@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using Cavra.Actors.Credentials;
-using Cavra.Actors.Sources;
+using Cavra.Actors.Application.Sources;
+using Cavra.Actors.Credentials.Memory;
 
 namespace Cavra.Actors.Silo.Sources;
 

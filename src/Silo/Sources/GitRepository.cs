@@ -1,6 +1,8 @@
 using System.Security.Cryptography;
-using Cavra.Actors.Connectors;
+using Cavra.Actors.Application.Sources;
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Sealed;
+using Cavra.Actors.Notifications.Egress;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Settings;

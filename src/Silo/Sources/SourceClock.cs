@@ -1,4 +1,5 @@
-using Cavra.Actors.Operations;
+using Cavra.Actors.Application.Operations;
+using Cavra.Actors.Application.Sources;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Sources;
 using Microsoft.Extensions.Logging;

@@ -1,4 +1,6 @@
-using Cavra.Actors.Policy;
+using Cavra.Actors.Application.Policy;
+using Cavra.Actors.Application.Sources;
+using Cavra.Actors.Grains.Sources;
 using Cavra.Actors.Silo.Registries;
 using Cavra.Actors.Silo.Settings;
 using Cavra.Actors.Sources;

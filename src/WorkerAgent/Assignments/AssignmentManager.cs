@@ -1,6 +1,6 @@
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
-using Cavra.Actors.Sandbox;
+using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Journal;

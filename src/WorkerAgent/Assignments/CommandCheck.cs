@@ -1,10 +1,11 @@
 using Cavra.Actors.Identity;
-using Cavra.Actors.Plans;
 using Cavra.Actors.Policy;
-using Cavra.Actors.Sandbox;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Sandbox;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
-using Cavra.Actors.StepData;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.Workers.Channel;

@@ -1,7 +1,8 @@
-using Cavra.Actors.Plans;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepData;
 using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Assignments;

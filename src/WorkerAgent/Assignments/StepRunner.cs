@@ -1,4 +1,4 @@
-using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Telemetry;
+using Cavra.Actors.Telemetry.Tracing;
 using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.Workers.Channel;

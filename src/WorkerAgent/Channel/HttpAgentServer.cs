@@ -4,6 +4,8 @@ using System.Net.Security;
 using System.Net.WebSockets;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Leases;
+using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;

@@ -1,4 +1,5 @@
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Leases;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;

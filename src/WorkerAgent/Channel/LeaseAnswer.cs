@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Buffers.Text;
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Leases;
+using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.WorkerAgent.Channel;

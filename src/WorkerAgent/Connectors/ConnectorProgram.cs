@@ -1,7 +1,7 @@
-using Cavra.Actors.StepConnectors;
-using Cavra.Actors.StepConnectors.Http;
-using Cavra.Actors.StepConnectors.Mcp;
-using Cavra.Actors.StepConnectors.Sql;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepConnectors.Http;
+using Cavra.Actors.Runbooks.StepConnectors.Mcp;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.WorkerAgent.Connectors.Http;
 using Cavra.Actors.WorkerAgent.Connectors.Mcp;
 using Cavra.Actors.WorkerAgent.Connectors.Sql;

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Cavra.Actors.StepConnectors;
+using Cavra.Actors.Runbooks.StepConnectors;
 
 namespace Cavra.Actors.WorkerAgent.Connectors;
 

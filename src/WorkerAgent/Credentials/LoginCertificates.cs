@@ -1,9 +1,10 @@
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Ssh;
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
-using Cavra.Actors.StepConnectors.Ssh;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Sandbox;
 

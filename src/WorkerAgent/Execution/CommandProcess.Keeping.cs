@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors.Ssh;
-using Cavra.Actors.StepConnectors;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
 using Cavra.Actors.WorkerAgent.Sandbox;

@@ -1,5 +1,5 @@
 using System.Net;
-using Cavra.Actors.StepConnectors;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Execution;

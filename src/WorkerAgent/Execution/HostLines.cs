@@ -1,5 +1,5 @@
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
 using Cavra.Actors.WorkerAgent.Execution.Connections;
 
 namespace Cavra.Actors.WorkerAgent.Execution;

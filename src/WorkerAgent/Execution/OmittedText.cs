@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepData;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using Cavra.Actors.Rollouts;
+using Cavra.Actors.Runbooks.Rollouts;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 

@@ -1,4 +1,4 @@
-using Cavra.Actors.StepConnectors;
+using Cavra.Actors.Runbooks.StepConnectors;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 

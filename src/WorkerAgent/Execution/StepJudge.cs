@@ -1,6 +1,6 @@
-using Cavra.Actors.Sandbox;
+using Cavra.Actors.Policy.Sandbox;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Execution;

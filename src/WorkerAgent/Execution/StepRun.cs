@@ -1,5 +1,5 @@
+using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Redaction;
-using Cavra.Actors.Sandbox;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Credentials;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;

@@ -1,7 +1,7 @@
+using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Sandbox;
+using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.WorkerAgent.Assignments;
-using Cavra.Actors.Credentials;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Credentials;
 using Cavra.Actors.WorkerAgent.Execution;

@@ -1,8 +1,8 @@
-using Cavra.Actors.Credentials;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Credentials.Vault;
+using Cavra.Actors.Installation.Runtime;
 using Cavra.Actors.Redaction;
+using Cavra.Actors.Runbooks.StepConnectors.Host;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors.Host;
 
 namespace Cavra.Actors.WorkerAgent.Hosting;
 

@@ -1,8 +1,8 @@
-using Cavra.Actors.Credentials;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Credentials.Vault;
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Redaction;
+using Cavra.Actors.Runbooks.StepConnectors.Host;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors.Host;
 using Microsoft.Extensions.Configuration;
 
 namespace Cavra.Actors.WorkerAgent.Hosting;
@@ -105,7 +105,7 @@ public static class AgentSettings
     {
         if (text is null)
             return null;
-        return Runbooks.DurationText.TryParse(text, out var duration) && duration > TimeSpan.Zero
+        return Cavra.Actors.Runbooks.Model.DurationText.TryParse(text, out var duration) && duration > TimeSpan.Zero
             ? duration
             : throw new AgentStartException($"{name}: '{text}' is not a duration (5s, 1m30s, 00:00:05)");
     }

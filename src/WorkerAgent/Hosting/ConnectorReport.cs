@@ -1,10 +1,10 @@
-using Cavra.Actors.Sandbox;
+using Cavra.Actors.Policy.Sandbox;
+using Cavra.Actors.Policy.Workers;
+using Cavra.Actors.Runbooks.StepConnectors.Host;
+using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors.Host;
-using Cavra.Actors.StepConnectors.Ssh;
 using Cavra.Actors.WorkerAgent.Sandbox.Egress;
 using Cavra.Actors.WorkerAgent.Sandbox.Native;
-using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.WorkerAgent.Hosting;
 

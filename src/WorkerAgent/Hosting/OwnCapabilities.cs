@@ -1,5 +1,5 @@
+using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.WorkerAgent.Sandbox;
-using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.WorkerAgent.Hosting;
 

@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Keys;
 using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.WorkerAgent.Hosting;

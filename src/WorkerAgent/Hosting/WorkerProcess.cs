@@ -1,6 +1,6 @@
-using Cavra.Actors.Installation;
-using Cavra.Actors.Policy;
-using Cavra.Actors.Telemetry;
+using Cavra.Actors.Installation.Runtime;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Telemetry.Tracing;
 using Cavra.Actors.WorkerAgent.Assignments;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Connectors;

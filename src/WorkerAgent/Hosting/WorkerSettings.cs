@@ -1,5 +1,5 @@
 using System.Net;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Workers.Channel;
 using Microsoft.Extensions.Configuration;
 

@@ -1,4 +1,4 @@
-using Cavra.Actors.Telemetry;
+using Cavra.Actors.Telemetry.Logging;
 using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.WorkerAgent.Logging;

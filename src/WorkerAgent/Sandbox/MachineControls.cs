@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Cavra.Actors.Sandbox;
+using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;

@@ -1,4 +1,4 @@
-using Cavra.Actors.Sandbox;
+using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
-using Cavra.Actors.Sandbox;
-using Cavra.Actors.StepConnectors;
+using Cavra.Actors.Policy.Sandbox;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.WorkerAgent.Sandbox.Egress;
 using Cavra.Actors.WorkerAgent.Sandbox.Native;
 using Cavra.Actors.WorkerAgent.Sandbox.Units;

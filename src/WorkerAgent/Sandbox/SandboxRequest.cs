@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Net;
-using Cavra.Actors.Sandbox;
-using Cavra.Actors.StepConnectors;
+using Cavra.Actors.Policy.Sandbox;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.WorkerAgent.Sandbox.Egress;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;

@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using Cavra.Actors.Sandbox;
+using Cavra.Actors.Policy.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 

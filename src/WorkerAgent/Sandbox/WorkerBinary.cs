@@ -1,4 +1,4 @@
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Runtime;
 using Cavra.Actors.WorkerAgent.Hosting;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;

@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Domain.Accounts;
 using static Cavra.Actors.ApiHost.Tests.Accounts.ServiceAccounts;
 
 namespace Cavra.Actors.ApiHost.Tests.Accounts;
@@ -21,7 +22,7 @@ public sealed class AccountTokenTests(ApiFixture fixture)
         (await tenant.Host.Client(secret).Get("/api/v1/executions")).Status.ShouldBe(200);
         var shown = await tenant.Admin.Get($"{Root}/ci");
         shown.Text.ShouldNotContain(secret[6..]);
-        shown.Text.ShouldNotContain(Actors.Accounts.AccountSecret.HashOf(secret), customMessage: "hashes are nobody's business");
+        shown.Text.ShouldNotContain(AccountSecret.HashOf(secret), customMessage: "hashes are nobody's business");
         await tenant.Host.Execute($"""
             DO $$ BEGIN IF EXISTS (
                 SELECT FROM (SELECT a::text FROM accounts a UNION ALL SELECT t::text FROM account_tokens t UNION ALL SELECT l::text FROM audit_log l) r(text)
@@ -108,7 +109,7 @@ public sealed class AccountTokenTests(ApiFixture fixture)
         var mistyped = secret[..20] + (secret[20] == 'x' ? 'y' : 'x') + secret[21..];
         (await Detail(mistyped)).ShouldContain("its checksum is wrong");
         (await Detail(secret[..^1])).ShouldContain("its checksum is wrong");
-        (await Detail(Actors.Accounts.AccountSecret.Create())).ShouldContain("its account is not known");
+        (await Detail(AccountSecret.Create())).ShouldContain("its account is not known");
         await tenant.Admin.Delete($"{Root}/ci");
         (await Detail(secret)).ShouldContain("its account is not known");
 

@@ -1,7 +1,7 @@
 using System.Net.WebSockets;
 using System.Text.Json.Nodes;
-using Cavra.Actors.ApiHost.Agents.Frames;
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.ApiHost.Workers.Frames;
 
 namespace Cavra.Actors.ApiHost.Tests.Agents;
 

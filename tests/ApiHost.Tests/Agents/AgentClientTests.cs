@@ -1,5 +1,5 @@
 using System.Reflection;
-using Cavra.Actors.ApiHost.Agents;
+using Cavra.Actors.ApiHost.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Documents;
@@ -44,7 +44,7 @@ public sealed class AgentClientTests
     [Fact]
     public void NothingElseBehindTheAgentPort_CanNameAGrain()
     {
-        var folder = Path.Combine(GeneratedDocument.Root, "src", "ApiHost", "Agents");
+        var folder = Path.Combine(GeneratedDocument.Root, "src", "ApiHost", "Workers");
         var naming = Directory
             .GetFiles(folder, "*.cs", SearchOption.AllDirectories)
             .Where(f =>

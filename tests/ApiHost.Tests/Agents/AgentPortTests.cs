@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Cavra.Actors.ApiHost.Tests.Support;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Keys;
 
 namespace Cavra.Actors.ApiHost.Tests.Agents;
 

@@ -1,9 +1,9 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Cavra.Actors.ApiHost.Agents.Frames;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.ApiHost.Workers.Frames;
 using Cavra.Actors.Testing.Documents;
 using Cavra.Actors.Workers.Channel;
 using Microsoft.AspNetCore.Routing;

@@ -1,7 +1,8 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using Cavra.Actors.ApiHost.Tests.Support;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Keys;
 using Microsoft.Extensions.DependencyInjection;

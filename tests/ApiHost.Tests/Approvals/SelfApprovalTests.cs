@@ -1,5 +1,5 @@
 using Cavra.Actors.ApiHost.Tests.Support;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Keys;
 
 namespace Cavra.Actors.ApiHost.Tests.Approvals;
 

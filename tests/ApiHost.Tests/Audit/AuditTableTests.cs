@@ -1,4 +1,4 @@
-using Cavra.Actors.ApiHost.Audit;
+using Cavra.Actors.ApiHost.Endpoints.Audit;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Queries;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,4 +1,4 @@
-using Cavra.Actors.ApiHost.Changes;
+using Cavra.Actors.ApiHost.Endpoints.Changes;
 using Cavra.Actors.ApiHost.Tests.Accounts;
 using Cavra.Actors.ApiHost.Tests.Support;
 

@@ -1,4 +1,4 @@
-using Cavra.Actors.ApiHost.ConsolePages;
+using Cavra.Actors.ApiHost.Http.ConsolePages;
 using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.ConsolePages;

@@ -1,5 +1,5 @@
 using Cavra.Actors.ApiHost.Tests.Support;
-using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Testing.Documents;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,7 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Tests.Support;
-using Cavra.Actors.Credentials;
+using Cavra.Actors.Application.Credentials;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Credentials;

@@ -1,7 +1,7 @@
 using System.Net.Http.Headers;
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Tests.Support;
-using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Evidence.Signing;
 using Cavra.Actors.Testing.Keys;
 using Microsoft.Extensions.DependencyInjection;

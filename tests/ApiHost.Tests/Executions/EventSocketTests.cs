@@ -1,6 +1,6 @@
 using System.Net.WebSockets;
 using Cavra.Actors.ApiHost.Tests.Support;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Keys;
 
 namespace Cavra.Actors.ApiHost.Tests.Executions;
 

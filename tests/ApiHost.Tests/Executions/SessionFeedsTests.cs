@@ -1,4 +1,4 @@
-using Cavra.Actors.ApiHost.Executions.Events;
+using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;

@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using Cavra.Actors.ApiHost.Health;
+using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.Queries;
 using Microsoft.Extensions.Logging;
 

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.ApiHost.Hosting;
-using Cavra.Actors.Connectors;
+using Cavra.Actors.Notifications.Settings;
 using Cavra.Actors.Silo.Settings;
 using Cavra.Actors.Testing.Documents;
 using Cavra.Actors.WorkerAgent.Hosting;

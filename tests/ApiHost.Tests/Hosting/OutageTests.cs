@@ -1,4 +1,4 @@
-using Cavra.Actors.ApiHost.Health;
+using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,7 +1,8 @@
 using System.Net.Sockets;
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Tests.Support;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Storage;
 using Cavra.Actors.Testing.Postgres;
 

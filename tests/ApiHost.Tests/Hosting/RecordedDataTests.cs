@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Tests.Support;
-using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Evidence.Signing;
 using Cavra.Actors.Evidence.Verification;
 using Cavra.Actors.Testing.Documents;

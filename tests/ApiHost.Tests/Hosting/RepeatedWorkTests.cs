@@ -1,4 +1,4 @@
-using Cavra.Actors.Operations;
+using Cavra.Actors.Application.Operations;
 
 namespace Cavra.Actors.ApiHost.Tests.Hosting;
 

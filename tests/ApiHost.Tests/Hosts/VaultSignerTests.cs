@@ -1,5 +1,5 @@
-using Cavra.Actors.Credentials;
-using Cavra.Actors.Hosts.Certificates;
+using Cavra.Actors.Application.Hosts.Certificates;
+using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Identity;
 using Microsoft.Extensions.Configuration;
 

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.ApiHost.Tests.Identity;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Testing.Documents;

@@ -1,7 +1,7 @@
-using Cavra.Actors.ApiHost.Executions.Events;
+using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Changes;
 using Cavra.Actors.Testing.Documents;

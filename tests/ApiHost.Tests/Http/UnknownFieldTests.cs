@@ -1,5 +1,5 @@
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.ApiHost.Tests.Identity;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Microsoft.AspNetCore.Routing;

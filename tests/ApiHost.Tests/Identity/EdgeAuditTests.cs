@@ -1,7 +1,7 @@
-using Cavra.Actors.ApiHost.Identity;
+using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Tests.Support;
-using Cavra.Actors.Queries;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Queries;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Identity;

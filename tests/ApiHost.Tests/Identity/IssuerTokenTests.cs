@@ -1,7 +1,7 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using Cavra.Actors.ApiHost.Hosting;
-using Cavra.Actors.ApiHost.Identity;
+using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Testing;
 using Microsoft.Extensions.Configuration;

@@ -1,5 +1,6 @@
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.Installation;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Cavra.Actors.ApiHost.Identity;
+using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,7 +1,8 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.Installation;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 

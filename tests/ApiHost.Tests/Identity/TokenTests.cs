@@ -1,7 +1,7 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using Cavra.Actors.ApiHost.Tests.Support;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Keys;
 
 namespace Cavra.Actors.ApiHost.Tests.Identity;
 

@@ -1,5 +1,5 @@
 using Cavra.Actors.ApiHost.Tests.Support;
-using Cavra.Actors.Connectors;
+using Cavra.Actors.Notifications.Sending;
 using Cavra.Actors.Testing.Receivers;
 
 namespace Cavra.Actors.ApiHost.Tests.Notifications;

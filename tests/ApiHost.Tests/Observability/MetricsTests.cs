@@ -5,7 +5,7 @@ using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Cavra.Actors.ApiHost.Tests.Support;
-using Cavra.Actors.Telemetry;
+using Cavra.Actors.Telemetry.Metrics;
 using Cavra.Actors.Testing.Documents;
 
 namespace Cavra.Actors.ApiHost.Tests.Observability;

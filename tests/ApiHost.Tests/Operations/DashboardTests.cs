@@ -1,6 +1,6 @@
-using Cavra.Actors.ApiHost.Identity;
+using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Tests.Support;
-using Cavra.Actors.Clock;
+using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Testing;
 using Microsoft.AspNetCore.DataProtection;

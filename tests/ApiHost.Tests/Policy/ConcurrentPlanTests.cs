@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Grains.Runbooks;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;

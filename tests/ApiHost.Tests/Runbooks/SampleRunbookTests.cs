@@ -1,4 +1,4 @@
-using Cavra.Actors.ApiHost.Runbooks;
+using Cavra.Actors.ApiHost.Endpoints.Runbooks;
 using Cavra.Actors.ApiHost.Tests.Agents;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,5 +1,5 @@
 using System.Net.Http.Json;
-using Cavra.Actors.ApiHost.SignIn;
+using Cavra.Actors.ApiHost.Http.SignIn;
 using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.SignIn;

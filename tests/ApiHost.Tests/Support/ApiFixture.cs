@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using Cavra.Actors.ApiHost.Hosting;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Testing.Keys;
 using Cavra.Actors.Testing.Postgres;
 using Microsoft.Extensions.Configuration;

@@ -3,6 +3,7 @@ using System.Net.WebSockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using System.Threading.Channels;
+using Cavra.Actors.Installation.Keys;
 
 namespace Cavra.Actors.ApiHost.Tests.Support;
 
@@ -41,10 +42,10 @@ internal sealed class TestWorker : IAsyncDisposable
     }
 
     /// <summary>TLS options that trust the host's CA and show a certificate.</summary>
-    public static SslClientAuthenticationOptions TlsOf(TestHost host, Installation.IssuedCertificate? issued) => TlsOf(host.Authority, issued);
+    public static SslClientAuthenticationOptions TlsOf(TestHost host, IssuedCertificate? issued) => TlsOf(host.Authority, issued);
 
     /// <summary>TLS options that trust a CA and show a certificate.</summary>
-    public static SslClientAuthenticationOptions TlsOf(Installation.WorkerAuthority authority, Installation.IssuedCertificate? issued)
+    public static SslClientAuthenticationOptions TlsOf(WorkerAuthority authority, IssuedCertificate? issued)
     {
         var root = X509Certificate2.CreateFromPem(authority.CertificatePem);
         var options = new SslClientAuthenticationOptions

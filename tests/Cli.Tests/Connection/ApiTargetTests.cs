@@ -1,5 +1,5 @@
 using Cavra.Actors.Cli.Tests.StandIn;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Tests.Connection;
 

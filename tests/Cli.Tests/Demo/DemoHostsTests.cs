@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using Cavra.Actors.Cli.Demo;
-using Cavra.Actors.Cli.Demo.Machines;
+using Cavra.Actors.Cli.Dev.Demo;
+using Cavra.Actors.Cli.Dev.Demo.Machines;
 using Cavra.Actors.Cli.Tests.StandIn;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Testing.Ssh;
 
 namespace Cavra.Actors.Cli.Tests.Demo;

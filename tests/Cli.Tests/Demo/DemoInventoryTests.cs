@@ -1,6 +1,6 @@
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Demo;
-using Cavra.Actors.Cli.Demo.Machines;
+using Cavra.Actors.Cli.Dev.Demo;
+using Cavra.Actors.Cli.Dev.Demo.Machines;
 using Cavra.Actors.Cli.Tests.StandIn;
 
 namespace Cavra.Actors.Cli.Tests.Demo;

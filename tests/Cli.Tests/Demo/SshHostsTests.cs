@@ -1,4 +1,4 @@
-using Cavra.Actors.Cli.Demo.Machines;
+using Cavra.Actors.Cli.Dev.Demo.Machines;
 using Cavra.Actors.Testing.Ssh;
 
 namespace Cavra.Actors.Cli.Tests.Demo;

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.IO.Pipelines;
 using Cavra.Actors.Cli.Investigations;
 using Cavra.Actors.Cli.Tests.StandIn;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.Tests.Investigations;
 

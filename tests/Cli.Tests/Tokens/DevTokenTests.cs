@@ -1,7 +1,8 @@
 using System.Buffers.Text;
 using Cavra.Actors.Cli.Tests.StandIn;
 using Cavra.Actors.Cli.Tokens;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Keys;
 
 namespace Cavra.Actors.Cli.Tests.Tokens;
 

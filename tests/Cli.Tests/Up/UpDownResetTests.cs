@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using Cavra.Actors.Cli.Dev.Up;
 using Cavra.Actors.Cli.Tests.StandIn;
-using Cavra.Actors.Cli.Up;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Tests.Up;
 

@@ -1,5 +1,5 @@
+using Cavra.Actors.Cli.Dev.Up;
 using Cavra.Actors.Cli.Tests.StandIn;
-using Cavra.Actors.Cli.Up;
 
 namespace Cavra.Actors.Cli.Tests.Up;
 

@@ -1,7 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
 using Cavra.Actors.Cli.Tests.StandIn;
-using Cavra.Actors.Credentials;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Credentials.Sealed;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Testing.Keys;
 
 namespace Cavra.Actors.Cli.Tests.Workers;

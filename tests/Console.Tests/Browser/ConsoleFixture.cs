@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Receivers;
 using Cavra.Actors.Testing.Ssh;

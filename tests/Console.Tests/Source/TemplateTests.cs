@@ -1,4 +1,4 @@
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.ConsoleTests.Source;
 

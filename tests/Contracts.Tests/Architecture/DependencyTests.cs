@@ -2,98 +2,88 @@ using System.Xml.Linq;
 
 namespace Cavra.Actors.Contracts.Architecture;
 
-/// <summary>The arrows of docs/internals/architecture.md and ADR 2. A new arrow is a decision: it is written there first, then here.</summary>
+/// <summary>
+/// The project references that docs/internals/architecture.md allows. Transitive references are disabled under <c>src</c>, so the compiler
+/// enforces the rest.
+/// </summary>
 public class DependencyTests
 {
-    /// <summary>API hosts start the worker's program from their own folder, which leaves libraries to this runtime.</summary>
+    /// <summary>API hosts start the worker program from their own folder, so it must use the same shared framework.</summary>
     private const string WorkersRuntime = "src/WorkerAgent/WorkerAgent.csproj: Microsoft.AspNetCore.App";
 
-    private static readonly ImmutableSortedDictionary<string, string[]> Allowed = new Dictionary<string, string[]>
+    private static readonly Dictionary<string, string> ProjectFiles =
+        SourceTree.Files("src", "*.csproj").ToDictionary(file => Path.GetFileNameWithoutExtension(file), StringComparer.Ordinal);
+
+    private static readonly string[] Core = ListProjects("src/Core/");
+    private static readonly string[] Libraries = [.. Core, .. ListProjects("src/Infrastructure/")];
+
+    private static readonly Dictionary<string, string[]> Allowed = new(StringComparer.Ordinal)
     {
         ["Contracts"] = [],
-        ["Policy"] = ["Contracts"],
-        ["StateMachines"] = ["Contracts", "Policy"],
-        ["Assurance"] = ["Contracts"],
-        ["Grains.Abstractions"] = ["Assurance", "Contracts"],
-        ["Grains"] = ["Assurance", "Credentials", "Evidence", "Grains.Abstractions", "Policy", "StateMachines"],
-        ["Storage"] = ["Assurance", "Credentials", "Grains", "Installation"],
-        ["Evidence"] = ["Contracts", "Installation"],
-        ["Connectors"] = ["Contracts"],
-        ["Silo"] = ["Assurance", "Connectors", "Credentials", "Evidence", "Grains", "Installation", "Redaction", "Storage"],
-        ["Installation"] = [],
-        ["Credentials"] = ["Contracts", "Installation"],
         ["Redaction"] = [],
-        ["Telemetry"] = ["Contracts"],
-        ["WorkerAgent"] = ["Contracts", "Credentials", "Installation", "Policy", "Redaction", "Telemetry"],
-        ["ApiHost"] =
-        [
-            "Assurance", "Credentials", "Evidence", "Grains.Abstractions", "Installation", "Policy", "Redaction", "Silo", "Telemetry", "WorkerAgent",
-        ],
-        ["Cli"] = ["Assurance", "Contracts", "Credentials", "Evidence", "Installation", "Policy", "Redaction"],
-    }.ToImmutableSortedDictionary(StringComparer.Ordinal);
+        ["Assurance"] = ["Contracts"],
+        ["CommandAnalysis"] = ["Contracts"],
+        ["Runbooks"] = ["Contracts", "CommandAnalysis"],
+        ["Importers"] = ["Contracts", "CommandAnalysis", "Runbooks"],
+        ["Policy"] = ["Contracts", "CommandAnalysis", "Runbooks"],
+        ["Domain"] = ["Contracts", "CommandAnalysis", "Runbooks", "Policy"],
+        ["Grains.Abstractions"] = ["Contracts", "Assurance"],
+        ["Application"] = [.. Core, "Grains.Abstractions", "Credentials", "Evidence"],
+        ["Grains"] = [.. Core, "Grains.Abstractions", "Application"],
+        ["Silo"] = [.. Libraries, "Grains.Abstractions", "Application", "Grains"],
+        ["WorkerAgent"] = [.. Core, "Credentials", "Installation", "Telemetry"],
+        ["ApiHost"] = [.. Libraries, "Grains.Abstractions", "Application", "Silo", "WorkerAgent"],
+        ["Cli"] = [.. Core, "Credentials", "Evidence", "Installation"],
+    };
 
     [Fact]
-    public void EveryProject_ReferencesOnlyWhatItMaySee()
-    {
-        var wrong = new List<string>();
-        foreach (var file in SourceTree.Files("src", "*.csproj"))
-        {
-            var project = Path.GetFileNameWithoutExtension(file);
-            if (!Allowed.TryGetValue(project, out var allowed))
-            {
-                wrong.Add($"{project} is not in the list of projects");
-                continue;
-            }
+    public void EveryProject_ReferencesOnlyAllowedProjects() =>
+        ProjectFiles.Keys
+            .SelectMany(project => ReadReferences(project).Except(GetAllowed(project), StringComparer.Ordinal).Select(other => $"{project} -> {other}"))
+            .ShouldBeEmpty();
 
-            wrong.AddRange(References(file).Except(allowed, StringComparer.Ordinal).Select(r => $"{project} -> {r}"));
-        }
-
-        wrong.ShouldBeEmpty();
-    }
-
-    /// <summary>ADR 30: rules are tested, and the worker and the client start, without a cluster's or a web server's libraries.</summary>
+    /// <summary>ADR 30: the rules are tested, and the worker and the CLI start, without the Orleans or ASP.NET libraries.</summary>
     [Theory]
-    [InlineData("Contracts")]
-    [InlineData("StateMachines")]
-    [InlineData("Policy")]
+    [InlineData("Domain")]
+    [InlineData("Importers")]
     [InlineData("WorkerAgent")]
     [InlineData("Cli")]
     public void Project_NeedsNeitherOrleansNorAspNet(string project)
     {
-        var reached = new SortedSet<string>(StringComparer.Ordinal) { $"src/{project}/{project}.csproj" };
-        var open = new Queue<string>(reached);
-        while (open.TryDequeue(out var file))
-            foreach (var next in References(file).Select(name => $"src/{name}/{name}.csproj").Where(reached.Add)) open.Enqueue(next);
+        var reached = new SortedSet<string>(StringComparer.Ordinal) { project };
+        var pending = new Queue<string>(reached);
+        while (pending.TryDequeue(out var next))
+            foreach (var reference in ReadReferences(next).Where(reached.Add)) pending.Enqueue(reference);
+        var files = reached.Select(name => ProjectFiles[name]).ToList();
 
-        var needs = reached.SelectMany(file => XDocument.Load(Path.Combine(SourceTree.Root, file)).Descendants()
+        var needs = files.SelectMany(file => XDocument.Load(Path.Combine(SourceTree.Root, file)).Descendants()
             .Where(e => e.Name.LocalName is "PackageReference" or "FrameworkReference" or "UsesGrainModel")
             .Select(e => $"{file}: {e.Attribute("Include")?.Value ?? e.Name.LocalName}"));
 
         needs.Where(n => n.Contains("Orleans") || n.Contains("AspNetCore") || n.Contains("UsesGrainModel")).Except([WorkersRuntime]).ShouldBeEmpty();
-        SourceTree.Mentions(reached.SelectMany(file => SourceTree.Files(Path.GetDirectoryName(file)!)), "Microsoft.AspNetCore.", "Orleans.")
+        SourceTree.Mentions(files.SelectMany(file => SourceTree.Files(Path.GetDirectoryName(file)!)), "Microsoft.AspNetCore.", "Orleans.")
             .ShouldBeEmpty();
     }
 
     [Theory]
-    [InlineData("src/Contracts", "Cavra.Actors.Storage", "Cavra.Actors.Silo", "Cavra.Actors.ApiHost", "Cavra.Actors.WorkerAgent")]
-    [InlineData("src/Grains", "Cavra.Actors.Storage", "Cavra.Actors.Silo", "Cavra.Actors.ApiHost", "Cavra.Actors.WorkerAgent", "Npgsql")]
-    [InlineData("src/Assurance", "Cavra.Actors.Storage", "Cavra.Actors.Silo", "Cavra.Actors.ApiHost", "Cavra.Actors.WorkerAgent", "Npgsql")]
-    [InlineData("src/Evidence", "Cavra.Actors.Storage", "Cavra.Actors.Silo", "Cavra.Actors.ApiHost", "Cavra.Actors.WorkerAgent", "Npgsql")]
-    [InlineData("src/Policy", "Cavra.Actors.Storage", "Cavra.Actors.Silo", "Cavra.Actors.ApiHost", "Cavra.Actors.WorkerAgent", "Npgsql")]
-    [InlineData("src/WorkerAgent", "Cavra.Actors.Storage", "Cavra.Actors.Silo", "Cavra.Actors.ApiHost")]
-    [InlineData("src/WorkerAgent/Assignments", "Npgsql")]
-    [InlineData("src/WorkerAgent/Execution", "Npgsql")]
-    [InlineData("src/Cli", "Cavra.Actors.Storage", "Cavra.Actors.Silo", "Cavra.Actors.ApiHost", "Npgsql")]
-    public void Folder_NamesNothingBeyondItsArrows(string folder, params string[] names) =>
-        SourceTree.Mentions(SourceTree.Files(folder), [.. names.Select(n => $"using {n}")]).ShouldBeEmpty();
+    [InlineData("src/WorkerAgent/Assignments")]
+    [InlineData("src/WorkerAgent/Execution")]
+    public void WorkerFolder_DoesNotUseTheDatabaseDriver(string folder) =>
+        SourceTree.Mentions(SourceTree.Files(folder), "using Npgsql").ShouldBeEmpty();
 
     [Fact]
-    public void ApiHost_KnowsSiloAndStorageInItsHostingFolderOnly() =>
+    public void ApiHost_UsesSiloAndStorageOnlyInItsHostingFolder() =>
         SourceTree.Mentions(
             SourceTree.Files("src/ApiHost").Where(f => !f.StartsWith("src/ApiHost/Hosting/", StringComparison.Ordinal)),
-            "using Cavra.Actors.Silo", "using Cavra.Actors.Storage", "using Npgsql").ShouldBeEmpty();
+            "Cavra.Actors.Silo", "Cavra.Actors.Storage", "using Npgsql").ShouldBeEmpty();
 
-    private static IEnumerable<string> References(string project) =>
-        XDocument.Load(Path.Combine(SourceTree.Root, project)).Descendants("ProjectReference")
+    private static string[] GetAllowed(string project) =>
+        Allowed.GetValueOrDefault(project) ?? (ProjectFiles[project].StartsWith("src/Infrastructure/", StringComparison.Ordinal) ? Libraries : []);
+
+    private static string[] ListProjects(string folder) =>
+        [.. ProjectFiles.Where(project => project.Value.StartsWith(folder, StringComparison.Ordinal)).Select(project => project.Key)];
+
+    private static IEnumerable<string> ReadReferences(string project) =>
+        XDocument.Load(Path.Combine(SourceTree.Root, ProjectFiles[project])).Descendants("ProjectReference")
             .Select(r => Path.GetFileNameWithoutExtension(r.Attribute("Include")!.Value.Replace('\\', '/')));
 }

@@ -1,13 +1,15 @@
 namespace Cavra.Actors.Contracts.Architecture;
 
 /// <summary>
-/// Who may decide an approval is said by src/Policy/Approvals/Eligibility.cs alone, so that no list promises what a vote is refused.
+/// Who may decide an approval is said by src/Core/Runbooks/Approvals/Eligibility.cs alone, so that no list promises what a vote is refused.
 /// </summary>
 public class EligibilityCodeTests
 {
+    private static readonly string[] Homes = ["src/Core/Runbooks/Approvals/", "src/Core/Policy/Plans/"];
+
     [Fact]
     public void Quorums_AreJudgedInPolicyOnly() =>
         SourceTree.Mentions(
-            SourceTree.Files("src").Where(f => !f.StartsWith("src/Policy/", StringComparison.Ordinal)),
+            SourceTree.Files("src").Where(f => !Homes.Any(home => f.StartsWith(home, StringComparison.Ordinal))),
             "QuorumJudge.Advances", "QuorumJudge.Counts", "QuorumJudge.IsMet", "QuorumJudge.Eligible").ShouldBeEmpty("ask Eligibility");
 }

@@ -3,8 +3,8 @@ namespace Cavra.Actors.Contracts.Architecture;
 /// <summary>What lets the simulator run the real grains in an order of its own and in virtual time (docs/internals/simulation.md).</summary>
 public class GrainCodeTests
 {
-    private static readonly IReadOnlyList<string> GrainCode =
-        [.. new[] { "Grains", "Grains.Abstractions", "StateMachines", "Contracts", "Assurance" }.SelectMany(project => SourceTree.Files($"src/{project}"))];
+    private static readonly string[] Projects = ["Grains", "Grains.Abstractions", "Application", "Core/Domain", "Core/Contracts", "Core/Assurance"];
+    private static readonly IReadOnlyList<string> GrainCode = [.. Projects.SelectMany(project => SourceTree.Files($"src/{project}"))];
 
     [Fact]
     public void GrainCode_NeverLeavesItsScheduler() =>

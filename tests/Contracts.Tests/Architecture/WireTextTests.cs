@@ -1,12 +1,12 @@
 namespace Cavra.Actors.Contracts.Architecture;
 
-/// <summary>What is text on the wire has one form, and that form one home: src/Contracts/Wire.</summary>
+/// <summary>What is text on the wire has one form, and that form one home: src/Core/Contracts/Wire.</summary>
 public class WireTextTests
 {
-    private const string Home = "src/Contracts/Wire/";
+    private const string Home = "src/Core/Contracts/Wire/";
 
     /// <summary>A log line has values of any type; OpenApi reads names from documentation, not from values.</summary>
-    private static readonly string[] WithoutTypes = ["src/Telemetry/Logging/JsonLines.cs", "src/ApiHost/OpenApi/WireWords.cs"];
+    private static readonly string[] WithoutTypes = ["src/Infrastructure/Telemetry/Logging/JsonLines.cs", "src/ApiHost/Http/OpenApi/WireWords.cs"];
 
     private static readonly IReadOnlyList<string> Others = [.. SourceTree.Files("src").Where(f => !f.StartsWith(Home, StringComparison.Ordinal))];
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using Cavra.Actors.Evidence.Signing;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Evidence.Tests.Signing;
 

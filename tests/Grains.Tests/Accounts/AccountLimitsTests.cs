@@ -1,5 +1,6 @@
 using Cavra.Actors.Accounts;
-using Cavra.Actors.Clock;
+using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Grains.Accounts;

@@ -1,4 +1,5 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 

@@ -1,4 +1,5 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Approvals;
 using Cavra.Actors.Identity;
 using static Cavra.Actors.Grains.Approvals.ApprovalGiven;
 using SessionSource = Cavra.Actors.Sessions.SessionSource;

@@ -1,4 +1,4 @@
-using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Approvals;
 using Cavra.Actors.Testing.Documents;
 using static Cavra.Actors.Grains.Approvals.ApprovalGiven;
 
@@ -46,7 +46,7 @@ public class ApprovalTableTests
         var page = new StringBuilder();
         page.Append("# ApprovalTask: every situation and command\n\n");
         page.Append(
-            "Made by `ApprovalTableTests` from `src/StateMachines/Approvals/ApprovalMachine`; do not edit (set `CAVRA_WRITE_DOCS=1` and run the test).\n"
+            "Made by `ApprovalTableTests` from `src/Core/Domain/Approvals/ApprovalMachine`; do not edit (set `CAVRA_WRITE_DOCS=1` and run the test).\n"
         );
         page.Append(
             "The quorum is `2 of sre` (one vote suffices where it says approved). A cell names the events, then the state afterwards; `-` changes\n"

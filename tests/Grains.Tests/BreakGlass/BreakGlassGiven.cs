@@ -1,4 +1,5 @@
 using Cavra.Actors.BreakGlass;
+using Cavra.Actors.Domain.BreakGlass;
 using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Grains.BreakGlass;

@@ -1,4 +1,5 @@
 using Cavra.Actors.BreakGlass;
+using Cavra.Actors.Domain.BreakGlass;
 using Cavra.Actors.Testing.Documents;
 using static Cavra.Actors.Grains.BreakGlass.BreakGlassGiven;
 
@@ -52,7 +53,7 @@ public class BreakGlassTableTests
     {
         var page = new StringBuilder("# Break-glass: every situation and command\n\n");
         page.Append(
-            "Made by `BreakGlassTableTests` from `src/StateMachines/BreakGlass/BreakGlassMachine`; do not edit (set `CAVRA_WRITE_DOCS=1` and run the test).\n"
+            "Made by `BreakGlassTableTests` from `src/Core/Domain/BreakGlass/BreakGlassMachine`; do not edit (set `CAVRA_WRITE_DOCS=1` and run the test).\n"
         );
         page.Append("It is asked for two hours. A cell names the change, then the state afterwards; `-` changes nothing; a code is a refusal.\n");
         foreach (var (situation, items) in Situations)

@@ -1,4 +1,4 @@
-using Cavra.Actors.Clock;
+using Cavra.Actors.Application.Clock;
 using FsCheck;
 using FsCheck.Fluent;
 

@@ -1,4 +1,4 @@
-using Cavra.Actors.Dispatch;
+using Cavra.Actors.Domain.Dispatch;
 using static Cavra.Actors.Grains.Dispatch.DispatchGiven;
 
 namespace Cavra.Actors.Grains.Dispatch;

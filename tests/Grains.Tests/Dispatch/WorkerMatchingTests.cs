@@ -1,4 +1,5 @@
 using Cavra.Actors.Dispatch;
+using Cavra.Actors.Domain.Dispatch;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
 using static Cavra.Actors.Grains.Dispatch.DispatchGiven;

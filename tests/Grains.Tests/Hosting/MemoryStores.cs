@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using Cavra.Actors.Approvals;
-using Cavra.Actors.BreakGlass;
+using Cavra.Actors.Domain.Approvals;
+using Cavra.Actors.Domain.BreakGlass;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;

@@ -1,4 +1,5 @@
 using System.Reflection;
+using Cavra.Actors.Grains.Sessions;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Grains.Hosting;

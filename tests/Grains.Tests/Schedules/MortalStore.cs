@@ -1,7 +1,8 @@
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
-using Cavra.Actors.Schedules;
 
 namespace Cavra.Actors.Grains.Schedules;
 

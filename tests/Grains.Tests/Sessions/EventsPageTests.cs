@@ -1,7 +1,7 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
-using Cavra.Actors.Sessions;
+using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Testing.Documents;
 
 namespace Cavra.Actors.Grains.Sessions;

@@ -1,3 +1,5 @@
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Documents;

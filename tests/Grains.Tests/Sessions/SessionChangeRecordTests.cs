@@ -1,7 +1,9 @@
 using Cavra.Actors.ChangeRecords;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Requirements;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
 using static Cavra.Actors.Grains.Sessions.SessionGiven;
 

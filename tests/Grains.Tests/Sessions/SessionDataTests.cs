@@ -1,8 +1,11 @@
-using Cavra.Actors.Plans;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepData;
 using Cavra.Actors.Workers.Channel;
 using static Cavra.Actors.Grains.Sessions.SessionGiven;
 

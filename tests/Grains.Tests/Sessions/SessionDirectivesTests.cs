@@ -1,3 +1,5 @@
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Grains.Cluster;
 using Cavra.Actors.Sessions;
 using static Cavra.Actors.Grains.Sessions.HostsGiven;

@@ -1,3 +1,4 @@
+using Cavra.Actors.Domain.Sessions;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Sessions;

@@ -1,3 +1,6 @@
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Sessions;
 using static Cavra.Actors.Grains.Sessions.HostsGiven;
 using static Cavra.Actors.Grains.Sessions.SessionGiven;

@@ -1,7 +1,12 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Sessions;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 using Cavra.Actors.Workers.Channel;

@@ -1,4 +1,6 @@
+using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
 using static Cavra.Actors.Grains.Sessions.SessionGiven;
 

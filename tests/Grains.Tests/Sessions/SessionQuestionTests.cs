@@ -1,3 +1,5 @@
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Sessions;
 using static Cavra.Actors.Grains.Sessions.SessionGiven;
 

@@ -1,5 +1,6 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Documents;
@@ -127,7 +128,7 @@ public class SessionTableTests
     {
         var page = new StringBuilder();
         page.Append("# ExecutionSession: every situation and input\n\n");
-        page.Append("Made by `SessionTableTests` from `src/StateMachines/Sessions/Machine`; do not edit (set `CAVRA_WRITE_DOCS=1` and run the test).\n");
+        page.Append("Made by `SessionTableTests` from `src/Core/Domain/Sessions/Machine`; do not edit (set `CAVRA_WRITE_DOCS=1` and run the test).\n");
         page.Append(
             "Plans have three steps with rollbacks in dev unless the situation says else. A cell names the events, then the state afterwards with its reason;\n"
         );

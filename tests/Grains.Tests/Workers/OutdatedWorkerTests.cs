@@ -1,3 +1,5 @@
+using Cavra.Actors.Domain.Workers;
+using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Workers;
 using static Cavra.Actors.Grains.Workers.WorkerGiven;
 

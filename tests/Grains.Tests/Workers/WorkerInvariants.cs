@@ -1,4 +1,4 @@
-using Cavra.Actors.Workers;
+using Cavra.Actors.Domain.Workers;
 using static Cavra.Actors.Grains.Workers.WorkerGiven;
 
 namespace Cavra.Actors.Grains.Workers;

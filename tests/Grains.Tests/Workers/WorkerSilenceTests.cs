@@ -1,4 +1,5 @@
-using Cavra.Actors.Journal;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
 using static Cavra.Actors.Grains.Workers.WorkerGiven;

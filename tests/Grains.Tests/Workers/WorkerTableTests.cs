@@ -1,5 +1,6 @@
-using Cavra.Actors.Testing.Documents;
+using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing.Documents;
 using Cavra.Actors.Workers;
 using static Cavra.Actors.Grains.Workers.WorkerGiven;
 
@@ -73,7 +74,7 @@ public class WorkerTableTests
     {
         var page = new StringBuilder();
         page.Append("# AgentWorker: every situation and command\n\n");
-        page.Append("Made by `WorkerTableTests` from `src/StateMachines/Workers/WorkerMachine`; do not edit (set `CAVRA_WRITE_DOCS=1` and run the test).\n");
+        page.Append("Made by `WorkerTableTests` from `src/Core/Domain/Workers/WorkerMachine`; do not edit (set `CAVRA_WRITE_DOCS=1` and run the test).\n");
         page.Append(
             "All commands come 46 s after the worker registered, one second past the limit of silence. A cell names the events, then the state\n"
         );

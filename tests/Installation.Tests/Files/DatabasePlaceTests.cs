@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Installation.Tests.Files;
 

@@ -1,3 +1,5 @@
+using Cavra.Actors.Installation.Files;
+
 namespace Cavra.Actors.Installation.Tests.Files;
 
 public sealed class FilesTests : Scratch

@@ -1,4 +1,5 @@
 using System.Formats.Tar;
+using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Installation.Tests.Files;
 

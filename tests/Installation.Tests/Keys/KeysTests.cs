@@ -1,6 +1,8 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Keys;
 
 namespace Cavra.Actors.Installation.Tests.Keys;
 

@@ -1,3 +1,5 @@
+using Cavra.Actors.Installation.Runtime;
+
 namespace Cavra.Actors.Installation.Tests.Runtime;
 
 public sealed class IdleMemoryTests

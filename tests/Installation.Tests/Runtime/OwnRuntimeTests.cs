@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cavra.Actors.Installation.Runtime;
 
 namespace Cavra.Actors.Installation.Tests.Runtime;
 

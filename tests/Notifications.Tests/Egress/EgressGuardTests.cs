@@ -1,7 +1,11 @@
 using System.Net;
+using Cavra.Actors.Notifications.Egress;
+using Cavra.Actors.Notifications.Kinds;
+using Cavra.Actors.Notifications.Sending;
+using Cavra.Actors.Notifications.Settings;
 using Cavra.Actors.Testing.Receivers;
 
-namespace Cavra.Actors.Connectors.Tests.Egress;
+namespace Cavra.Actors.Notifications.Tests.Egress;
 
 /// <summary>Hazard D10.</summary>
 public sealed class EgressGuardTests

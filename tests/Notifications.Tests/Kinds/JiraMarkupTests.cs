@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Connectors.Tests.Kinds;
+using Cavra.Actors.Notifications.Kinds;
+
+namespace Cavra.Actors.Notifications.Tests.Kinds;
 
 public sealed class JiraMarkupTests
 {

@@ -1,6 +1,10 @@
+using Cavra.Actors.Notifications.Egress;
+using Cavra.Actors.Notifications.Kinds;
+using Cavra.Actors.Notifications.Sending;
+using Cavra.Actors.Notifications.Settings;
 using Cavra.Actors.Testing.Receivers;
 
-namespace Cavra.Actors.Connectors.Tests.Kinds;
+namespace Cavra.Actors.Notifications.Tests.Kinds;
 
 /// <summary>Every type's request, sent as it is, to a receiver that judges like the provider.</summary>
 public sealed class ProviderTests

@@ -1,6 +1,8 @@
+using Cavra.Actors.Notifications.Kinds;
+using Cavra.Actors.Notifications.Settings;
 using Cavra.Actors.Testing.Receivers;
 
-namespace Cavra.Actors.Connectors.Tests.Kinds;
+namespace Cavra.Actors.Notifications.Tests.Kinds;
 
 public sealed class RenderTests
 {

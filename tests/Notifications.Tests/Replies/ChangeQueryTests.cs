@@ -1,6 +1,8 @@
 using Cavra.Actors.ChangeRecords;
+using Cavra.Actors.Notifications.Replies;
+using Cavra.Actors.Notifications.Settings;
 
-namespace Cavra.Actors.Connectors.Tests.Replies;
+namespace Cavra.Actors.Notifications.Tests.Replies;
 
 /// <summary>Which change records of ServiceNow and Jira allow a change.</summary>
 public sealed class ChangeQueryTests

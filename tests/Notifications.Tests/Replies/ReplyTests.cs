@@ -1,11 +1,15 @@
 using System.Net;
+using Cavra.Actors.Notifications.Egress;
+using Cavra.Actors.Notifications.Kinds;
+using Cavra.Actors.Notifications.Sending;
+using Cavra.Actors.Notifications.Settings;
 using Cavra.Actors.Testing.Receivers;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Connectors.Tests.Replies;
+namespace Cavra.Actors.Notifications.Tests.Replies;
 
 /// <summary>Results under the ticket or incident that a run is for, written once.</summary>
 public sealed class ReplyTests : IAsyncLifetime

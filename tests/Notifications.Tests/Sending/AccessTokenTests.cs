@@ -1,10 +1,14 @@
+using Cavra.Actors.Notifications.Egress;
+using Cavra.Actors.Notifications.Kinds;
+using Cavra.Actors.Notifications.Sending;
+using Cavra.Actors.Notifications.Settings;
 using Cavra.Actors.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Connectors.Tests.Sending;
+namespace Cavra.Actors.Notifications.Tests.Sending;
 
 /// <summary>A connector that gets its tokens by itself, as Sentinel's has to: they end after an hour.</summary>
 public sealed class AccessTokenTests : IAsyncLifetime

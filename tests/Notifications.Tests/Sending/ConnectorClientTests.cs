@@ -1,6 +1,10 @@
+using Cavra.Actors.Notifications.Egress;
+using Cavra.Actors.Notifications.Kinds;
+using Cavra.Actors.Notifications.Sending;
+using Cavra.Actors.Notifications.Settings;
 using Cavra.Actors.Testing.Receivers;
 
-namespace Cavra.Actors.Connectors.Tests.Sending;
+namespace Cavra.Actors.Notifications.Tests.Sending;
 
 public sealed class ConnectorClientTests
 {

@@ -1,6 +1,8 @@
+using Cavra.Actors.Notifications.Kinds;
+using Cavra.Actors.Notifications.Sending;
 using Cavra.Actors.Testing;
 
-namespace Cavra.Actors.Connectors.Tests.Sending;
+namespace Cavra.Actors.Notifications.Tests.Sending;
 
 public sealed class DeliveryPaceTests
 {

@@ -1,3 +1,7 @@
+using Cavra.Actors.Notifications.Egress;
+using Cavra.Actors.Notifications.Kinds;
+using Cavra.Actors.Notifications.Sending;
+using Cavra.Actors.Notifications.Settings;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Receivers;
 using Microsoft.AspNetCore.Builder;
@@ -5,7 +9,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Connectors.Tests.Sending;
+namespace Cavra.Actors.Notifications.Tests.Sending;
 
 /// <summary>docs/guides/notifications.md, "Mail": each recipient for himself, the reason of each refusal, and never minutes of silence.</summary>
 public sealed class MailServerTests

@@ -1,6 +1,10 @@
 using System.Diagnostics;
+using Cavra.Actors.Notifications.Egress;
+using Cavra.Actors.Notifications.Kinds;
+using Cavra.Actors.Notifications.Sending;
+using Cavra.Actors.Notifications.Settings;
 
-namespace Cavra.Actors.Connectors.Tests.Sending;
+namespace Cavra.Actors.Notifications.Tests.Sending;
 
 /// <summary>Mails through a real SMTP server: a process that the test starts.</summary>
 public sealed class MailTests

@@ -1,6 +1,7 @@
+using Cavra.Actors.Notifications.Settings;
 using Microsoft.Extensions.Configuration;
 
-namespace Cavra.Actors.Connectors.Tests.Settings;
+namespace Cavra.Actors.Notifications.Tests.Settings;
 
 public sealed class ConnectorSectionTests
 {

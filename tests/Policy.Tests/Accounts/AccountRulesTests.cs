@@ -1,4 +1,5 @@
 using Cavra.Actors.Accounts;
+using Cavra.Actors.Domain.Accounts;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Tests.Accounts;

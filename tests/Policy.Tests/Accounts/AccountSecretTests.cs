@@ -1,4 +1,4 @@
-using Cavra.Actors.Accounts;
+using Cavra.Actors.Domain.Accounts;
 
 namespace Cavra.Actors.Policy.Tests.Accounts;
 

@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Subjects;
 using Cavra.Actors.Testing.Properties;
 using FsCheck;

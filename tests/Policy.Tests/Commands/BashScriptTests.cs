@@ -1,5 +1,6 @@
-using Cavra.Actors.Inputs;
-using Cavra.Actors.Inputs.Places;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Inputs.Places;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Commands;

@@ -1,5 +1,6 @@
 using Cavra.Actors.Plans;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Commands;

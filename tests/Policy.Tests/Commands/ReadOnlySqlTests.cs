@@ -1,9 +1,10 @@
-using Cavra.Actors.Commands.Sql;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Plans;
-using Cavra.Actors.Policy;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors.Sql;
 
 namespace Cavra.Actors.Commands;
 

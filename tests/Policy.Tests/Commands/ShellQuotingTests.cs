@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Cavra.Actors.Plans;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 

@@ -1,5 +1,5 @@
-using Cavra.Actors.Commands.Proof;
-using Cavra.Actors.Commands.Reading;
+using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.CommandAnalysis.Reading;
 
 namespace Cavra.Actors.Differential;
 

@@ -1,5 +1,5 @@
-using Cavra.Actors.Commands;
-using Cavra.Actors.Commands.Proof;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Differential;

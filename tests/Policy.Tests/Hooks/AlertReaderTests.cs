@@ -1,3 +1,4 @@
+using Cavra.Actors.Domain.Hooks.Alerts;
 using Cavra.Actors.Hooks;
 
 namespace Cavra.Actors.Policy.Tests.Hooks;

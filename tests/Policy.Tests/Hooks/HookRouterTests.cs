@@ -1,3 +1,5 @@
+using Cavra.Actors.Domain.Hooks.Alerts;
+using Cavra.Actors.Domain.Hooks.Rules;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Sessions;
 

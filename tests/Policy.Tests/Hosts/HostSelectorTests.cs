@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Hosts;

@@ -1,3 +1,5 @@
+using Cavra.Actors.Runbooks.Hosts;
+
 namespace Cavra.Actors.Hosts;
 
 public sealed class SshPublicKeyTests

@@ -1,6 +1,7 @@
 using System.Diagnostics;
-using Cavra.Actors.Commands.Code;
-using Cavra.Actors.Inputs.Places;
+using Cavra.Actors.CommandAnalysis.Code;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Inputs.Places;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Properties;
 using FsCheck;

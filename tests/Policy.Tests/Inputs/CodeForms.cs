@@ -1,4 +1,4 @@
-using Cavra.Actors.Commands.Code;
+using Cavra.Actors.CommandAnalysis.Code;
 
 namespace Cavra.Actors.Inputs;
 

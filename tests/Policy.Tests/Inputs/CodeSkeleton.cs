@@ -1,5 +1,5 @@
-using Cavra.Actors.Commands;
-using Cavra.Actors.Commands.Code;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Code;
 
 namespace Cavra.Actors.Inputs;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
-using Cavra.Actors.Commands;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Properties;
 using FsCheck;

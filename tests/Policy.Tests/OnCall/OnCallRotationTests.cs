@@ -1,5 +1,6 @@
-using Cavra.Actors.Approvals;
-using Cavra.Actors.Schedules;
+using Cavra.Actors.Domain.OnCall;
+using Cavra.Actors.Runbooks.Approvals;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Subjects;
 
 namespace Cavra.Actors.OnCall;

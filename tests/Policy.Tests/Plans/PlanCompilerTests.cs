@@ -1,4 +1,6 @@
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Plans;

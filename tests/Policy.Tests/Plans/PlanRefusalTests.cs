@@ -1,3 +1,4 @@
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Plans;

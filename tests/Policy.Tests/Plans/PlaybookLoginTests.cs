@@ -1,5 +1,5 @@
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Plans;
+using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Hosts;
 

@@ -1,6 +1,7 @@
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Plans;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Tests.Plans;

@@ -1,4 +1,6 @@
 using Cavra.Actors.Identity;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Properties;
 using FsCheck;

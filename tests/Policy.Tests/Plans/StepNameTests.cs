@@ -1,3 +1,5 @@
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 

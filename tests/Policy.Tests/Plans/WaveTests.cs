@@ -1,7 +1,9 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 

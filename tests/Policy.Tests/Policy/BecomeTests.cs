@@ -1,7 +1,8 @@
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Workers;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors.Ssh;
-using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Policy;
 

@@ -1,6 +1,6 @@
-using Cavra.Actors.Expressions;
-using Cavra.Actors.Plans;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Requirements;
+using Cavra.Actors.Runbooks.Expressions;
 
 namespace Cavra.Actors.Policy;
 

@@ -1,3 +1,6 @@
+using Cavra.Actors.Policy.Cases;
+using Cavra.Actors.Policy.Rules;
+
 namespace Cavra.Actors.Policy;
 
 /// <summary>An unchanged policy file of an earlier release gives the verdicts that the release's own table of cases expects.</summary>

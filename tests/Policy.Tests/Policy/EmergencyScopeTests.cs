@@ -1,4 +1,4 @@
-using Cavra.Actors.Plans;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy;

@@ -1,7 +1,9 @@
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Plans;
 using Cavra.Actors.Policy.Emergencies;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Requirements;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy;

@@ -2,9 +2,11 @@ using Cavra.Actors.ChangeRecords;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.OnCall;
-using Cavra.Actors.Plans;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Requirements;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy;

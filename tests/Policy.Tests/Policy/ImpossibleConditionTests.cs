@@ -1,5 +1,7 @@
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.StepData;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepData;
 
 namespace Cavra.Actors.Policy;
 

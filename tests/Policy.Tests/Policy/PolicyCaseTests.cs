@@ -1,3 +1,5 @@
+using Cavra.Actors.Policy.Cases;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Sessions;
 

@@ -1,4 +1,7 @@
 using Cavra.Actors.Plans;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Trials;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 

@@ -1,4 +1,5 @@
 using System.Text.Encodings.Web;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Sessions;
 

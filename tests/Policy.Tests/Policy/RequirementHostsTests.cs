@@ -1,5 +1,5 @@
 using Cavra.Actors.ChangeRecords;
-using Cavra.Actors.Plans;
+using Cavra.Actors.Policy.Plans;
 
 namespace Cavra.Actors.Policy;
 

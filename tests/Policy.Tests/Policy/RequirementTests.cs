@@ -1,8 +1,10 @@
-using Cavra.Actors.Approvals;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Plans;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Requirements;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy;

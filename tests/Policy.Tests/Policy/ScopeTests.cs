@@ -1,3 +1,4 @@
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy;

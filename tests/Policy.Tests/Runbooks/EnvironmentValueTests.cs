@@ -1,5 +1,8 @@
 using Cavra.Actors.Plans;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Uses;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks;

@@ -1,4 +1,7 @@
 using Cavra.Actors.Plans;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks;

@@ -2,6 +2,9 @@ using Cavra.Actors.Approvals;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Plans;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks;

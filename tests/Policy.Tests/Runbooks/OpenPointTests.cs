@@ -1,3 +1,5 @@
+using Cavra.Actors.Runbooks.Model;
+
 namespace Cavra.Actors.Runbooks;
 
 public sealed class OpenPointTests

@@ -1,3 +1,5 @@
+using Cavra.Actors.Runbooks.Model;
+
 namespace Cavra.Actors.Runbooks;
 
 /// <summary>Editors lead from a step of the plan to its place in the text.</summary>

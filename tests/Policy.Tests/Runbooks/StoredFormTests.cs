@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Plans;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;

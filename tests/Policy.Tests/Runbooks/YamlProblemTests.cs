@@ -1,3 +1,5 @@
+using Cavra.Actors.Runbooks.Model;
+
 namespace Cavra.Actors.Runbooks;
 
 /// <summary>Where a document is broken and what to write instead.</summary>

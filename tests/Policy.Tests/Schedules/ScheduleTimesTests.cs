@@ -1,3 +1,4 @@
+using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Schedules;
 

@@ -1,9 +1,11 @@
 using Cavra.Actors.Plans;
 using Cavra.Actors.Policy;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors.Http;
+using Cavra.Actors.Runbooks.StepConnectors.Mcp;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors.Http;
-using Cavra.Actors.StepConnectors.Sql;
 
 namespace Cavra.Actors.StepConnectors;
 
@@ -66,14 +68,14 @@ public sealed class CallTests
     public void ToolDefinition_IsTheSameInAnyOrderOfMembers_AndAnotherForAnotherTool()
     {
         static string Of(string schema, string description = "d") =>
-            Mcp.ToolDefinition.Of("close", description, System.Text.Json.JsonDocument.Parse(schema).RootElement);
+            ToolDefinition.Of("close", description, System.Text.Json.JsonDocument.Parse(schema).RootElement);
 
         var one = Of("""{"type":"object","properties":{"id":{"type":"string"}}}""");
 
         Of("""{"properties": {"id": {"type": "string"}}, "type": "object"}""").ShouldBe(one);
         Of("""{"type":"object","properties":{"id":{"type":"number"}}}""").ShouldNotBe(one);
         Of("""{"type":"object","properties":{"id":{"type":"string"}}}""", "Also deletes it.").ShouldNotBe(one);
-        Mcp.ToolDefinition.IsDigest(one).ShouldBeTrue();
+        ToolDefinition.IsDigest(one).ShouldBeTrue();
     }
 
     /// <summary>An input is data in an address and in a body: it changes neither the path nor the members.</summary>

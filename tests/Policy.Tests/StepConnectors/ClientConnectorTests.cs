@@ -1,6 +1,7 @@
 using Cavra.Actors.Policy;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepConnectors.Host;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors.Host;
 
 namespace Cavra.Actors.StepConnectors;
 

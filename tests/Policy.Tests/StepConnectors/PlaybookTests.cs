@@ -1,7 +1,7 @@
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepConnectors.Ansible;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
-using Cavra.Actors.StepConnectors.Ansible;
 
 namespace Cavra.Actors.Policy.Tests.StepConnectors;
 

@@ -1,8 +1,10 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Plans;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepConnectors.Host;
+using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors.Host;
-using Cavra.Actors.StepConnectors.Ssh;
 
 namespace Cavra.Actors.StepConnectors;
 

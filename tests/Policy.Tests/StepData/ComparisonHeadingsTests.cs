@@ -1,5 +1,5 @@
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepData;
 
 namespace Cavra.Actors.Policy.Tests.StepData;
 

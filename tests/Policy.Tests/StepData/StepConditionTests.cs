@@ -1,3 +1,5 @@
+using Cavra.Actors.Runbooks.StepData;
+
 namespace Cavra.Actors.StepData;
 
 public sealed class StepConditionTests

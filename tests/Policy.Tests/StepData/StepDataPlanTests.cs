@@ -1,6 +1,10 @@
 using Cavra.Actors.Plans;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.StepData;

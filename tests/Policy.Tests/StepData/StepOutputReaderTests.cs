@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.StepData;

@@ -1,4 +1,4 @@
-using Cavra.Actors.Journal;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
 

@@ -1,4 +1,6 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
 

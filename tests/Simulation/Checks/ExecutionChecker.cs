@@ -1,5 +1,7 @@
-using Cavra.Actors.Plans;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 

@@ -1,4 +1,9 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Approvals;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;

@@ -1,6 +1,8 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Journal;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
 

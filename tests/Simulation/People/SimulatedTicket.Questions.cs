@@ -1,3 +1,4 @@
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 

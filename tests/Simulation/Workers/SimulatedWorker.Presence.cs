@@ -1,4 +1,4 @@
-using Cavra.Actors.Sessions;
+using Cavra.Actors.Domain.Sessions.Machine;
 
 namespace Cavra.Actors.Simulation;
 

@@ -1,4 +1,4 @@
-using Cavra.Actors.Rollouts;
+using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 

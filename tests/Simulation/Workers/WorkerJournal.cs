@@ -1,5 +1,5 @@
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Simulation;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Storage.LocalServer;

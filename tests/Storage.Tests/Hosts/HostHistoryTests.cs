@@ -1,3 +1,4 @@
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;

@@ -1,5 +1,5 @@
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Journal;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
 using static Cavra.Actors.Storage.Tests.Journal.Samples;

@@ -1,8 +1,9 @@
+using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Trials;
 using Cavra.Actors.Queries;
-using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Documents;
 using Cavra.Actors.Testing.Postgres;
 using Microsoft.Extensions.Logging.Abstractions;

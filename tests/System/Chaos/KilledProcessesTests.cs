@@ -1,3 +1,4 @@
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.SystemTests.History;
 using Cavra.Actors.Testing;
 
@@ -50,7 +51,7 @@ public sealed class KilledProcessesTests(ITestOutputHelper output)
 
     private static async Task Kill(RunningInstallation installation, bool api, int? worker)
     {
-        var id = Installation.DataDirectory.LocalWorkerId(worker ?? 1);
+        var id = DataDirectory.LocalWorkerId(worker ?? 1);
         if (api) RunningInstallation.Signal(installation.Api, "KILL");
         if (worker is not null)
         {

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Demo;
+using Cavra.Actors.Cli.Dev.Demo;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Ssh;
 

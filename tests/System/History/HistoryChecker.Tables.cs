@@ -1,4 +1,7 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Testing;
 using Cavra.Actors.WorkerAgent.Hosting;
 

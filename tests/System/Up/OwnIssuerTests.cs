@@ -1,5 +1,6 @@
 using System.Diagnostics;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Up;

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.SystemTests.Up;
 

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Keys;
 
 namespace Cavra.Actors.Testing.Keys;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Net.Http.Headers;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Testing;
 

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Cavra.Actors.Cli.Demo.Machines;
+using Cavra.Actors.Cli.Dev.Demo.Machines;
 using Xunit;
 
 namespace Cavra.Actors.Testing.Ssh;

@@ -1,6 +1,6 @@
 using System.Net.WebSockets;
 using System.Security.Cryptography.X509Certificates;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.Workers;

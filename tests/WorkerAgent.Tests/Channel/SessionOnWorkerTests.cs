@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Plans;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Assignments;
 using Cavra.Actors.WorkerAgent.Sandbox.Native;

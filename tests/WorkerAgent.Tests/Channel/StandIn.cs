@@ -1,10 +1,11 @@
 using System.Threading.Channels;
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Leases;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Plans;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.Workers;

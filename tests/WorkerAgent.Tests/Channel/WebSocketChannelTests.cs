@@ -1,4 +1,5 @@
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Keys;
 using Cavra.Actors.WorkerAgent.Channel;

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Leases;
+using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Testing;
 using Cavra.Actors.VaultStandIn;
 using Cavra.Actors.WorkerAgent.Credentials;

@@ -1,4 +1,7 @@
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Leases;
+using Cavra.Actors.Credentials.Memory;
+using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing;
 using Cavra.Actors.VaultStandIn;

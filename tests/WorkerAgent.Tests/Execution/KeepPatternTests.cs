@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors.Ssh;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Execution;

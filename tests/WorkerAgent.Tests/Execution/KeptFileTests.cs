@@ -1,7 +1,7 @@
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Redaction;
-using Cavra.Actors.Sandbox;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Execution;

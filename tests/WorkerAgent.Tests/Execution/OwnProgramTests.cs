@@ -1,7 +1,7 @@
 using Cavra.Actors.Policy;
-using Cavra.Actors.Sandbox;
+using Cavra.Actors.Policy.Sandbox;
+using Cavra.Actors.Runbooks.StepConnectors.Mcp;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors.Mcp;
 using Cavra.Actors.Testing.Postgres;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Sandbox;

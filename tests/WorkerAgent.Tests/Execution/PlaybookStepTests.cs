@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Execution;

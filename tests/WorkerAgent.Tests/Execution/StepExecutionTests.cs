@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Redaction;
-using Cavra.Actors.Sandbox;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Journal;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Keys;
 using Cavra.Actors.WorkerAgent.Hosting;

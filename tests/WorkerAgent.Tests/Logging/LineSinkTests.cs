@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Cavra.Actors.Telemetry;
+using Cavra.Actors.Telemetry.Logging;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Logging;
 

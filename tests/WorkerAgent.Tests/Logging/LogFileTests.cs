@@ -1,4 +1,4 @@
-using Cavra.Actors.Telemetry;
+using Cavra.Actors.Telemetry.Logging;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Logging;
 

@@ -1,4 +1,4 @@
-using Cavra.Actors.StepConnectors;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.WorkerAgent.Sandbox;
 

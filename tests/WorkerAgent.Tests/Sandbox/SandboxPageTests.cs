@@ -1,4 +1,4 @@
-using Cavra.Actors.Sandbox;
+using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Testing.Documents;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Egress;
@@ -66,7 +66,7 @@ public sealed class SandboxPageTests
             """
             # The sandbox
 
-            Made by `SandboxPageTests` from `src/Policy/Sandbox` and `src/WorkerAgent/Sandbox/Probes`; do not edit (set `CAVRA_WRITE_DOCS=1` and run it).
+            Made by `SandboxPageTests` from `src/Core/Policy/Sandbox` and `src/WorkerAgent/Sandbox/Probes`; do not edit (set `CAVRA_WRITE_DOCS=1` and run it).
 
             Every step runs in its own sandbox, made by bubblewrap. A profile is a list of controls. If the machine lacks one, the step is refused with its name (`sandbox.CONTROL`);
             nothing is weakened, except that `CAVRA_SANDBOX__MAC=available` accepts a kernel without AppArmor. 

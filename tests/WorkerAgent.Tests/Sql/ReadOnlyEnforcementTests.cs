@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using Cavra.Actors.Policy;
-using Cavra.Actors.Runbooks;
-using Cavra.Actors.Sandbox;
+using Cavra.Actors.Policy.Sandbox;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
 using Cavra.Actors.Testing.Postgres;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Execution;

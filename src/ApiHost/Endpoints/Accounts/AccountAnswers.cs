@@ -1,7 +1,7 @@
 using Cavra.Actors.Accounts;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Accounts;
+namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
 
 /// <summary>A new token. Its text is never shown again.</summary>
 /// <param name="Secret">What is sent as <c>Authorization: Bearer</c>.</param>

@@ -1,9 +1,10 @@
 using Cavra.Actors.Accounts;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Domain.Accounts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Accounts;
+namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
 
 /// <summary>Reads accounts and tokens from a request's body.</summary>
 internal static class AccountBody
@@ -21,7 +22,7 @@ internal static class AccountBody
             Team = body.Name("team", "The team to ask about it", AccountRules.MaxOwner),
             Description = body.MaskedText("description", "What it is for", AccountRules.MaxText),
             Roles = Distinct(body.Names("roles", "viewer, operator or both; operator when absent", 10, AccountRules.MaxOwner))
-                ?? [Identity.Roles.Operator],
+                ?? [Http.Identity.Roles.Operator],
             Runbooks = Distinct(body.Names(
                 "runbooks", "Ids, or beginnings such as rb-disk-*; all when absent", AccountRules.MaxRunbooks, AccountRules.MaxRunbook)) ?? [],
             Environments = [.. body.Several<TargetEnvironment>("environments", "All when absent", 10, 20, "each").Distinct().Order()],

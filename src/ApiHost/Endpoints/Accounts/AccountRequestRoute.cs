@@ -1,10 +1,10 @@
 using Cavra.Actors.Accounts;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Queries;
 
-namespace Cavra.Actors.ApiHost.Accounts;
+namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
 
 /// <summary><c>GET /api/v1/account-requests</c>: what programs and AI agents asked for, also what they were refused.</summary>
 internal sealed class AccountRequestRoute(IAccountRequests requests)

@@ -1,12 +1,14 @@
 using Cavra.Actors.Accounts;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
-using Cavra.Actors.Clock;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Domain.Accounts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 
-namespace Cavra.Actors.ApiHost.Accounts;
+namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
 
 /// <summary>Service accounts (docs/guides/accounts.md): admins change them, and everybody who may read runs reads them.</summary>
 internal sealed class AccountRoutes(

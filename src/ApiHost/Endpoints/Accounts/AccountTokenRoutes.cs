@@ -1,11 +1,12 @@
 using Cavra.Actors.Accounts;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
-using Cavra.Actors.Clock;
-using Cavra.Actors.Registries;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Application.Registries;
 
-namespace Cavra.Actors.ApiHost.Accounts;
+namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
 
 /// <summary>
 /// The tokens of service accounts: made, replaced and revoked by admins. A token's text is in the answer that makes it and nowhere else.

@@ -1,18 +1,19 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.Accounts;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.ApiHost.Accounts;
+namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
 
 /// <summary>Decides what a service account that is limited to some environments may read. What has no known environment is hidden from it.</summary>
 internal sealed class EnvironmentScope(AccountLimits accounts, ISessionReader sessions, IGrainFactory grains)

@@ -2,7 +2,7 @@ using Cavra.Actors.Approvals;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Accounts;
+namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
 
 /// <summary>
 /// List entries as an account sees them outside its environments: identity and state, without commands, output or free text. Each entry is built

@@ -1,15 +1,16 @@
-using Cavra.Actors.Accounts;
-using Cavra.Actors.ApiHost.Accounts;
+using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Subjects;
 
-namespace Cavra.Actors.ApiHost.Approvals;
+namespace Cavra.Actors.ApiHost.Endpoints.Approvals;
 
 /// <summary><c>GET /api/v1/approvals</c>: what waits for a decision, by time left, and whether the caller may give it.</summary>
 internal sealed class Inbox(IApprovalReader reader, ISubjectDirectory directory, IGrainFactory grains, AccountLimits accounts, TimeProvider time)

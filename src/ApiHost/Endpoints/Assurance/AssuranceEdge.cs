@@ -1,13 +1,13 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Idempotency;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Idempotency;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Assurance;
+namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
 
 /// <summary>A request that changes something, screened.</summary>
 /// <param name="Id">The id in its path.</param>

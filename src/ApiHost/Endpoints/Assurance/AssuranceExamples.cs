@@ -1,4 +1,4 @@
-namespace Cavra.Actors.ApiHost.Assurance;
+namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
 
 /// <summary>Answers of the assurance API as the OpenAPI document shows them, shortened.</summary>
 internal static class AssuranceExamples

@@ -1,6 +1,6 @@
 using Cavra.Actors.Assurance;
 
-namespace Cavra.Actors.ApiHost.Assurance;
+namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
 
 /// <summary>Fields that several calls of the assurance contract share: how they are read.</summary>
 internal static class AssuranceFields

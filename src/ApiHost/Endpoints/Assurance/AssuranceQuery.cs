@@ -1,7 +1,7 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Assurance;
 
-namespace Cavra.Actors.ApiHost.Assurance;
+namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
 
 /// <summary>Query parameters of the assurance API; a wrong one throws <see cref="ContractViolationException"/>. An empty one is none.</summary>
 internal sealed class AssuranceQuery(HttpContext context)

@@ -1,10 +1,10 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Assurance;
 
-namespace Cavra.Actors.ApiHost.Assurance;
+namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
 
 /// <summary>The public-safe SaaS contract: open, and without any effect.</summary>
 internal static class SaasRoutes

@@ -1,9 +1,9 @@
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Queries;
 
-namespace Cavra.Actors.ApiHost.Audit;
+namespace Cavra.Actors.ApiHost.Endpoints.Audit;
 
 /// <summary><c>GET /api/v1/audit</c>: who did what, newest first, for auditors; also as a table.</summary>
 internal sealed class AuditRoutes(IAuditSearch log)

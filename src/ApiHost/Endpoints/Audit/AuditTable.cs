@@ -1,8 +1,8 @@
-using Cavra.Actors.ApiHost.Identity;
+using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Audit;
+namespace Cavra.Actors.ApiHost.Endpoints.Audit;
 
 /// <summary>Writes the audit log as a table, page by page: nothing is held whole.</summary>
 internal static class AuditTable

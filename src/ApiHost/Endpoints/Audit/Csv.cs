@@ -1,4 +1,4 @@
-namespace Cavra.Actors.ApiHost.Audit;
+namespace Cavra.Actors.ApiHost.Endpoints.Audit;
 
 /// <summary>Tables for spreadsheets (RFC 4180).</summary>
 internal static class Csv

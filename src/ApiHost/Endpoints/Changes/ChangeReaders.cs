@@ -1,7 +1,7 @@
 using Cavra.Actors.Changes;
 using Cavra.Actors.Identity;
 
-namespace Cavra.Actors.ApiHost.Changes;
+namespace Cavra.Actors.ApiHost.Endpoints.Changes;
 
 /// <summary>
 /// The readers of changes on this host. It follows each tenant that has some, and every five seconds compares with the database what they were told:

@@ -1,12 +1,12 @@
-using Cavra.Actors.ApiHost.Accounts;
-using Cavra.Actors.ApiHost.Executions.Events;
+using Cavra.Actors.ApiHost.Endpoints.Accounts;
+using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Identity;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace Cavra.Actors.ApiHost.Changes;
+namespace Cavra.Actors.ApiHost.Endpoints.Changes;
 
 /// <summary><c>GET /api/v1/events</c>: what changed in the tenant, as server-sent events.</summary>
 internal sealed class ChangeRoutes(

@@ -1,9 +1,9 @@
 using System.Buffers;
-using Cavra.Actors.ApiHost.Accounts;
-using Cavra.Actors.ApiHost.Identity;
+using Cavra.Actors.ApiHost.Endpoints.Accounts;
+using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Changes;
 
-namespace Cavra.Actors.ApiHost.Changes;
+namespace Cavra.Actors.ApiHost.Endpoints.Changes;
 
 /// <summary>
 /// Writes one reader's events until its token ends. What happens while the reader is slow becomes one event. An event's id is a time: any host can go

@@ -1,6 +1,6 @@
 using Cavra.Actors.Changes;
 
-namespace Cavra.Actors.ApiHost.Changes;
+namespace Cavra.Actors.ApiHost.Endpoints.Changes;
 
 /// <summary>Who reads one tenant's changes here, and what they were told lately.</summary>
 internal sealed class TenantReaders(DateTimeOffset now)

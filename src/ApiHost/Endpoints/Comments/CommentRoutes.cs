@@ -1,17 +1,17 @@
 using System.Security.Cryptography;
-using Cavra.Actors.Accounts;
-using Cavra.Actors.ApiHost.Executions;
+using Cavra.Actors.ApiHost.Endpoints.Executions;
+using Cavra.Actors.ApiHost.Endpoints.Investigations;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Idempotency;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.Investigations;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Idempotency;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Comments;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Comments;
+namespace Cavra.Actors.ApiHost.Endpoints.Comments;
 
 /// <summary>
 /// What people write about a run or an investigation. The text never reaches the audit log: it could not be withdrawn from there.

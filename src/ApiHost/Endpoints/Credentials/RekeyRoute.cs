@@ -1,10 +1,11 @@
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
-using Cavra.Actors.Credentials;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Credentials.Memory;
+using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Queries;
 
-namespace Cavra.Actors.ApiHost.Credentials;
+namespace Cavra.Actors.ApiHost.Endpoints.Credentials;
 
 /// <summary>
 /// <c>POST /api/v1/admin/rekey</c>: seals what the installation's hosts share anew, under the newest key of this host's key file. Safe to repeat.

@@ -2,9 +2,9 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text.Unicode;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Memory;
 
-namespace Cavra.Actors.ApiHost.Credentials;
+namespace Cavra.Actors.ApiHost.Endpoints.Credentials;
 
 /// <summary>
 /// Reads a body that is a secret: straight into locked memory. The server's own input blocks, which hold a copy for a moment, are zeroed before they

@@ -1,10 +1,10 @@
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
-using Cavra.Actors.MadeUp;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.SampleData;
 
-namespace Cavra.Actors.ApiHost.Demo;
+namespace Cavra.Actors.ApiHost.Endpoints.Demo;
 
 /// <summary><c>/api/v1/demo/history</c>: runs that never were, for people who try the product. Only on a development installation.</summary>
 internal sealed class HistoryRoutes(MadeUpHistory history, IMadeUpRuns runs, ApiSettings settings) : IDisposable

@@ -1,14 +1,14 @@
-using Cavra.Actors.ApiHost.Executions;
+using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Evidence.Bundles;
 using Cavra.Actors.Evidence.Signing;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
 
-namespace Cavra.Actors.ApiHost.Evidence;
+namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
 
 /// <summary>
 /// Whether a session's chain of events holds. <paramref name="Events"/> were checked, against the head <paramref name="Head"/>; a break says where

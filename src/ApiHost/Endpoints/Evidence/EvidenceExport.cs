@@ -1,12 +1,12 @@
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
+using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Evidence.Anchors;
 using Cavra.Actors.Evidence.Bundles;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
 
-namespace Cavra.Actors.ApiHost.Evidence;
+namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
 
 /// <summary>A run's bundle in a file of several.</summary>
 /// <param name="File">Its name there, or where it lies when it cannot be had here.</param>

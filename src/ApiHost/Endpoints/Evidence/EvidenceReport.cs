@@ -1,8 +1,8 @@
-using Cavra.Actors.Accounts;
-using Cavra.Actors.ApiHost.Audit;
+using Cavra.Actors.ApiHost.Endpoints.Audit;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Evidence.Bundles;
@@ -15,7 +15,7 @@ using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Evidence;
+namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
 
 /// <summary>A run in an auditor's report: who asked, who approved what, what ran and how it ended; and whether its record holds.</summary>
 internal sealed record EvidenceRun(SessionView Session, ChainView Chain);

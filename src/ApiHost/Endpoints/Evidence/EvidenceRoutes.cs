@@ -1,15 +1,15 @@
-using Cavra.Actors.ApiHost.Executions;
+using Cavra.Actors.ApiHost.Endpoints.Executions;
+using Cavra.Actors.ApiHost.Endpoints.Retention;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
-using Cavra.Actors.ApiHost.Retention;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Evidence.Anchors;
 using Cavra.Actors.Evidence.Bundles;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
 
-namespace Cavra.Actors.ApiHost.Evidence;
+namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
 
 /// <summary>
 /// <c>GET /api/v1/executions/{id}/evidence</c>: the bundle of a session as of its present head. The head is anchored and the read is in the audit

@@ -1,9 +1,9 @@
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Evidence.Signing;
 
-namespace Cavra.Actors.ApiHost.Evidence;
+namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
 
 /// <summary><c>GET /api/v1/keys</c>: the public keys by which evidence is checked.</summary>
 internal sealed class KeyRoutes(EvidenceKeys keys)

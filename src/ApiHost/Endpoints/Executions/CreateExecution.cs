@@ -1,13 +1,13 @@
-using Cavra.Actors.ApiHost.Health;
+using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Idempotency;
-using Cavra.Actors.ApiHost.Identity;
+using Cavra.Actors.ApiHost.Http.Idempotency;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Sessions.Starting;
 
-namespace Cavra.Actors.ApiHost.Executions;
+namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary><c>POST /api/v1/executions</c>: plan, number, session, in this order; the session's own commit makes it real.</summary>
 internal sealed class CreateExecution(

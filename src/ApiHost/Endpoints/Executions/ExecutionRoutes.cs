@@ -1,14 +1,15 @@
-using Cavra.Actors.ApiHost.Executions.Events;
+using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
+using Cavra.Actors.ApiHost.Endpoints.Inputs;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.Inputs;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Dispatch;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Executions;
+namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>The addresses of contract section Executions.</summary>
 internal sealed class ExecutionRoutes(
@@ -189,7 +190,7 @@ internal sealed class ExecutionRoutes(
                 Codes = ["no_such_event", "session_archived"],
             }
         );
-        group.Get("/{id}/why", read.Why, new RouteDoc("Why it does not run") { Answer = typeof(Dispatch.WhyView) });
+        group.Get("/{id}/why", read.Why, new RouteDoc("Why it does not run") { Answer = typeof(WhyView) });
         group.Get(
             "/{id}/steps/{step}/output",
             read.Output,

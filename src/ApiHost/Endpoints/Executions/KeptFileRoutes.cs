@@ -1,13 +1,13 @@
+using Cavra.Actors.ApiHost.Endpoints.Retention;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
-using Cavra.Actors.ApiHost.Retention;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
 using Cavra.Actors.Sessions;
 using Microsoft.Net.Http.Headers;
 
-namespace Cavra.Actors.ApiHost.Executions;
+namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>
 /// Files that steps of a run kept, for those who may read its output. Contents leave as downloads only: whatever a step wrote, no browser shows it as

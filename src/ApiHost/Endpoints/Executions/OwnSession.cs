@@ -1,12 +1,12 @@
+using Cavra.Actors.ApiHost.Endpoints.Retention;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.Retention;
+using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Executions;
+namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>
 /// The session that a request's path names, if it is the caller's tenant's. Another tenant's is answered as one that does not exist.

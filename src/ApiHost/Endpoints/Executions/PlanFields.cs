@@ -4,7 +4,7 @@ using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Executions;
+namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>The body that create and preview share.</summary>
 internal static class PlanFields

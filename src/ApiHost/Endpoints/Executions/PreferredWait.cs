@@ -1,4 +1,4 @@
-namespace Cavra.Actors.ApiHost.Executions;
+namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>
 /// <c>Prefer: wait=N</c> on a create (RFC 7240): answer when the session has ended, or after N seconds (at most 25) as it is then. For scripts that

@@ -2,7 +2,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 
-namespace Cavra.Actors.ApiHost.Executions;
+namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>
 /// What a plan's action budgets have left at this moment, for the preview: a step whose budget is used up asks a human when its turn comes.

@@ -1,13 +1,13 @@
-using Cavra.Actors.Accounts;
+using Cavra.Actors.ApiHost.Endpoints.Workers;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.Workers;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Sessions.Starting;
 using Cavra.Actors.Targets;
 
-namespace Cavra.Actors.ApiHost.Executions;
+namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary><c>POST /api/v1/executions/preview</c>: the sheet that is shown before a start; nothing is made.</summary>
 internal sealed class PreviewExecution(IGrainFactory grains, ITargetActions actions, AccountLimits accounts, TimeProvider time)

@@ -1,10 +1,10 @@
 using System.Text.Json.Serialization;
-using Cavra.Actors.Plans;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Executions;
+namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>The sheet that is shown before a start: what would run, what speaks against it, and the way back.</summary>
 internal sealed record PreviewSheet(

@@ -1,13 +1,13 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Approvals;
-using Cavra.Actors.Plans;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
 
-namespace Cavra.Actors.ApiHost.Executions;
+namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>A step before the start: what approvers would see of it, and what policy says.</summary>
 internal sealed record PreviewStep : ApprovalStep

@@ -1,8 +1,9 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Application.Hooks;
 using Cavra.Actors.Hooks;
 using Microsoft.Net.Http.Headers;
 
-namespace Cavra.Actors.ApiHost.Hooks;
+namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 
 /// <summary>Whether a delivery comes from its hook's source.</summary>
 /// <param name="Problem">Why not; null when it does.</param>

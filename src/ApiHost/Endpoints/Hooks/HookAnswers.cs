@@ -1,8 +1,9 @@
+using Cavra.Actors.Domain.Hooks.Rules;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Hooks;
+namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 
 /// <summary>A hook as it was saved.</summary>
 /// <param name="Hook">The hook.</param>

@@ -1,8 +1,10 @@
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Application.Hooks;
+using Cavra.Actors.Domain.Hooks.Rules;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Runbooks.Schema;
 
-namespace Cavra.Actors.ApiHost.Hooks;
+namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 
 /// <summary>Reads a hook from a request's body.</summary>
 internal static class HookBody

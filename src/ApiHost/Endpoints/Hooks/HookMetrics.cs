@@ -3,7 +3,7 @@ using System.Diagnostics.Metrics;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Hooks;
+namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 
 /// <summary>What comes to hooks, and what it leads to. The page of metrics bounds the names that it shows.</summary>
 internal sealed class HookMetrics

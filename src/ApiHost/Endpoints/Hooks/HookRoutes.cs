@@ -1,13 +1,14 @@
-using Cavra.Actors.ApiHost.Accounts;
-using Cavra.Actors.ApiHost.Credentials;
+using Cavra.Actors.ApiHost.Endpoints.Accounts;
+using Cavra.Actors.ApiHost.Endpoints.Credentials;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Hooks;
+using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Queries;
-using Cavra.Actors.Registries;
 
-namespace Cavra.Actors.ApiHost.Hooks;
+namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 
 /// <summary>
 /// Hooks (docs/guides/hooks.md): sources deliver alerts without a token but with the hook's secret; who may read runs reads hooks, admins change

@@ -3,7 +3,7 @@ using Cavra.Actors.Hooks;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks;
 
-namespace Cavra.Actors.ApiHost.Hooks;
+namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 
 /// <summary>
 /// Refuses a rule that could never start its runbook: one for several environments needs to be told which, and otherwise the first alert at night

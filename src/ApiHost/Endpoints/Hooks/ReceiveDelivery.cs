@@ -1,12 +1,15 @@
 using System.Runtime.CompilerServices;
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Application.Hooks;
+using Cavra.Actors.Domain.Hooks.Alerts;
+using Cavra.Actors.Domain.Hooks.Rules;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Hooks;
+namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 
 /// <summary><c>POST /hooks/{id}</c>: checks a delivery, reads its alerts, applies the rules, and answers with what it led to.</summary>
 internal sealed class ReceiveDelivery(

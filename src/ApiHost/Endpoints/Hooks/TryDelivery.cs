@@ -1,11 +1,13 @@
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Application.Hooks;
+using Cavra.Actors.Application.Sessions;
+using Cavra.Actors.Domain.Hooks.Alerts;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Sessions.Starting;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Hooks;
+namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 
 /// <summary><c>POST /api/v1/hooks/{id}/test</c>: what a recorded delivery would do. Nothing is started, and nothing kept.</summary>
 internal sealed class TryDelivery(ReceiveDelivery deliveries, IGrainFactory grains, ISessionReader sessions, TimeProvider time)

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.ApiHost.Hosts;
+namespace Cavra.Actors.ApiHost.Endpoints.Hosts;
 
 /// <summary>What an import did, or would do.</summary>
 internal sealed record HostImportAnswer

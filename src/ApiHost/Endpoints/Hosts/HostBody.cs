@@ -1,9 +1,11 @@
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Credentials;
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Hosts;
+namespace Cavra.Actors.ApiHost.Endpoints.Hosts;
 
 /// <summary>Reads a host from a request's body.</summary>
 internal static class HostBody
@@ -17,7 +19,7 @@ internal static class HostBody
     /// <summary>The host and the version that it replaces; what is wrong is noted in the body.</summary>
     public static (InventoryHost Host, long? Version) Read(string name, JsonBody body)
     {
-        const int MaxId = Actors.Credentials.Credential.MaxId;
+        const int MaxId = Credential.MaxId;
         var (keys, wrong) = HostRules.Keys(body.Names("host_keys", "Accepted host keys, each TYPE BASE64", HostRules.MaxHostKeys, MaxKeyText) ?? []);
         foreach (var problem in wrong) body.Fail("host_keys", problem);
         var address = body.Text("address", "Host name or IP address", HostRules.MaxAddress, required: true);

@@ -2,9 +2,10 @@ using System.Buffers.Text;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Hosts;
+namespace Cavra.Actors.ApiHost.Endpoints.Hosts;
 
 /// <summary>Which hosts a list shows.</summary>
 internal sealed record HostFilter(TargetEnvironment? Environment, ImmutableArray<LabelTerm> Labels, string? Source, string? Text, bool OnlyMissing)

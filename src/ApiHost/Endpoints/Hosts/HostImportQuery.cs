@@ -1,10 +1,10 @@
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.OpenApi;
-using Cavra.Actors.Hosts.Import;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Importers.Inventories;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Hosts;
+namespace Cavra.Actors.ApiHost.Endpoints.Hosts;
 
 /// <summary>How a file is to be imported, from the query.</summary>
 internal static class HostImportQuery

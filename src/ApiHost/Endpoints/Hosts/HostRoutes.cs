@@ -1,15 +1,17 @@
-using Cavra.Actors.ApiHost.Accounts;
+using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Hosts.Import;
+using Cavra.Actors.Importers.Inventories;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Hosts;
+namespace Cavra.Actors.ApiHost.Endpoints.Hosts;
 
 /// <summary>The host inventory (docs/guides/hosts.md): who may read runs may read it, and admins change it.</summary>
 internal sealed class HostRoutes(IRegistryDirectory<InventoryHost> directory, HostEditor editor, IHostHistory history, EnvironmentScope scope)

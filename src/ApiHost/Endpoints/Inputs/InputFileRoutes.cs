@@ -1,11 +1,11 @@
 using System.Security.Cryptography;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Inputs;
+namespace Cavra.Actors.ApiHost.Endpoints.Inputs;
 
 /// <summary><c>POST /api/v1/input-files</c>: stores a file, which a run can then be given as an input.</summary>
 internal sealed class InputFileRoutes(IInputFileStore files)

@@ -1,15 +1,15 @@
-using Cavra.Actors.ApiHost.Executions;
+using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Idempotency;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Idempotency;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Sessions.Starting;
 
-namespace Cavra.Actors.ApiHost.Investigations;
+namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 
 /// <summary>
 /// Commands that people give by hand, each a run of its own: below an investigation, or below a paused run, to see how it stands there before

@@ -2,7 +2,7 @@ using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Investigations;
+namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 
 /// <summary>Refuses typed commands that contain a secret. The refusal names the position, never the value.</summary>
 internal static class CommandSecrets

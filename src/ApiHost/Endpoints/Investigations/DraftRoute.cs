@@ -1,16 +1,16 @@
-using Cavra.Actors.Accounts;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Comments;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Investigations;
+namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 
 /// <summary><c>GET /api/v1/investigations/{id}/draft</c>: the page that the night's work makes, for a person to complete.</summary>
 internal sealed class DraftRoute(OwnInvestigation own, ISessionReader sessions, IRunComments comments, AccountLimits accounts)

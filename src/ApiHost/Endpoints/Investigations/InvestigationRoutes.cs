@@ -1,19 +1,19 @@
-using Cavra.Actors.Accounts;
-using Cavra.Actors.ApiHost.Evidence;
+using Cavra.Actors.ApiHost.Endpoints.Evidence;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Comments;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Operations;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Pages;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Investigations;
+namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 
 /// <summary>Opening, reading and closing investigations. Their commands are <see cref="CommandRoutes"/>.</summary>
 internal sealed class InvestigationRoutes(

@@ -1,14 +1,14 @@
-using Cavra.Actors.Accounts;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Investigations;
+namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 
 /// <summary>The investigation that a request's path names, if it is the caller's tenant's and in an environment that the caller may act in.</summary>
 internal sealed class OwnInvestigation(IInvestigations investigations, AccountLimits accounts)

@@ -1,11 +1,11 @@
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Idempotency;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Idempotency;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Notifications;
+namespace Cavra.Actors.ApiHost.Endpoints.Notifications;
 
 /// <summary>What was pushed to connectors: listed, dead letters too, and sent again.</summary>
 internal sealed class NotificationRoutes(INotificationLog log, IdempotentRequests requests, TimeProvider time)

@@ -1,10 +1,10 @@
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Queries;
 
-namespace Cavra.Actors.ApiHost.OnCall;
+namespace Cavra.Actors.ApiHost.Endpoints.OnCall;
 
 /// <summary><c>GET /api/v1/on-call</c>: who is on call now, and whether the schedules can be read.</summary>
 internal sealed class OnCallRoute(IOnCallSchedules schedules)

@@ -1,15 +1,15 @@
+using Cavra.Actors.ApiHost.Endpoints.Workers;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Idempotency;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
-using Cavra.Actors.ApiHost.Workers;
+using Cavra.Actors.ApiHost.Http.Idempotency;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.ApiHost.Operations;
+namespace Cavra.Actors.ApiHost.Endpoints.Operations;
 
 /// <summary>
 /// <c>POST /api/v1/admin/backout</c>, for the caller's tenant: flag off, queue emptied, live sessions cancelled (or with <c>mode: drain</c> let

@@ -1,9 +1,9 @@
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Operations;
 
-namespace Cavra.Actors.ApiHost.Operations;
+namespace Cavra.Actors.ApiHost.Endpoints.Operations;
 
 /// <summary><c>GET /api/v1/cluster</c>: which releases work together, and what they can use of the newest.</summary>
 internal sealed class ClusterRoute(IClusterFormat format)

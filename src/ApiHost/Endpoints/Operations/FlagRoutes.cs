@@ -1,10 +1,10 @@
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 
-namespace Cavra.Actors.ApiHost.Operations;
+namespace Cavra.Actors.ApiHost.Endpoints.Operations;
 
 /// <summary>Feature flags.</summary>
 internal sealed class FlagRoutes(IGrainFactory grains)

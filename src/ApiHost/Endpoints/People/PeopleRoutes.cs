@@ -1,15 +1,16 @@
 using Cavra.Actors.Accounts;
-using Cavra.Actors.ApiHost.Executions;
+using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Subjects;
 
-namespace Cavra.Actors.ApiHost.People;
+namespace Cavra.Actors.ApiHost.Endpoints.People;
 
 /// <summary>Who may do what, and why (docs/guides/identity.md): those who are configured, and those who called within the last 30 days.</summary>
 internal sealed class PeopleRoutes(ISubjectDirectory directory, ApiSettings settings, OwnSession own)

@@ -1,15 +1,17 @@
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Policy;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Policy;
+namespace Cavra.Actors.ApiHost.Endpoints.Policy;
 
 /// <summary>Changes of policy: one admin proposes them, another one accepts or declines.</summary>
 internal sealed class PolicyProposalRoutes(

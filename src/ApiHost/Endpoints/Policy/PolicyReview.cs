@@ -2,9 +2,10 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Identity;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Subjects;
 
-namespace Cavra.Actors.ApiHost.Policy;
+namespace Cavra.Actors.ApiHost.Endpoints.Policy;
 
 /// <summary>Looks a policy's text through before it counts: for the editor, a proposal, a trial.</summary>
 internal sealed class PolicyReview(ISubjectDirectory subjects, IOnCallSchedules onCall)

@@ -1,12 +1,13 @@
 using System.Text.Json.Serialization;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Policy;
+namespace Cavra.Actors.ApiHost.Endpoints.Policy;
 
 /// <summary><c>/api/v1/policy</c>: the policy in force, and checks of a text before it counts.</summary>
 internal sealed class PolicyRoutes(PolicyDataSource policy, IRegistryDirectory<AcceptedPolicy> accepted, PolicyReview review)

@@ -1,11 +1,12 @@
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Trials;
 using Cavra.Actors.Queries;
 
-namespace Cavra.Actors.ApiHost.Policy;
+namespace Cavra.Actors.ApiHost.Endpoints.Policy;
 
 /// <summary><c>POST /api/v1/policy/trials</c>: what a policy file would have said of past runs. Nothing is stored and nothing changes.</summary>
 internal sealed class PolicyTrialRoute(IPastRuns runs, PolicyDataSource policy, TimeProvider time) : IDisposable

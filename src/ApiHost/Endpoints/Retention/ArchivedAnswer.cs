@@ -2,7 +2,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Retention;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Retention;
+namespace Cavra.Actors.ApiHost.Endpoints.Retention;
 
 /// <summary>The answer to who reads what retention removed: where the evidence lies.</summary>
 internal static class ArchivedAnswer

@@ -1,7 +1,7 @@
 using Cavra.Actors.Retention;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Retention;
+namespace Cavra.Actors.ApiHost.Endpoints.Retention;
 
 /// <summary>When runs of an environment are cut; null is never.</summary>
 /// <param name="Environment">The environment.</param>

@@ -1,13 +1,13 @@
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Retention;
+namespace Cavra.Actors.ApiHost.Endpoints.Retention;
 
 /// <summary>Retention (docs/guides/retention.md): what it does, what it would do, and legal holds. Admins hold; auditors may read.</summary>
 internal sealed class RetentionRoutes(IRetentionStore store, IEvidenceReader evidence, RetentionRules rules, TimeProvider time)

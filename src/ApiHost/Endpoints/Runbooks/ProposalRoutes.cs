@@ -1,15 +1,16 @@
 using System.Security.Cryptography;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sources;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Runbooks;
+namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
 
 /// <summary>Runbooks that operators and AI agents propose, and admins accept or decline.</summary>
 internal sealed class ProposalRoutes(IGrainFactory grains, IRunbookProposals proposals, TimeProvider time)

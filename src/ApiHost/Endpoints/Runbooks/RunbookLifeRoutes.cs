@@ -1,9 +1,9 @@
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Runbooks;
 
-namespace Cavra.Actors.ApiHost.Runbooks;
+namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
 
 /// <summary>What became of a runbook, and the schedules and hooks that still name it.</summary>
 internal sealed record RunbookLifeAnswer(string RunbookId, RunbookLife State, ImmutableArray<string> UsedBy);

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.ApiHost.Runbooks;
+namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
 
 internal sealed partial class SampleRunbooks
 {

@@ -1,13 +1,14 @@
 using System.Security.Cryptography;
 using Cavra.Actors.ApiHost.Hosting;
-using Cavra.Actors.ApiHost.Identity;
+using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Runbooks;
+namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
 
 /// <summary>
 /// Gives a development installation's tenants the sample runbooks, and their changes for as long as nobody stored a version of his own. The folder

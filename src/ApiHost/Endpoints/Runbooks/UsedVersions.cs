@@ -1,6 +1,8 @@
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Uses;
 
-namespace Cavra.Actors.ApiHost.Runbooks;
+namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
 
 /// <summary>The runbooks whose steps a stored version holds, and whether there are newer ones.</summary>
 internal sealed record UsedVersions(ImmutableArray<RunbookUse> Uses, ImmutableDictionary<string, int> Newest)

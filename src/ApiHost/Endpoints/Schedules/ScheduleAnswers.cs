@@ -1,6 +1,6 @@
 using Cavra.Actors.Schedules;
 
-namespace Cavra.Actors.ApiHost.Schedules;
+namespace Cavra.Actors.ApiHost.Endpoints.Schedules;
 
 /// <summary>What a schedule would do.</summary>
 internal sealed record SchedulePreview

@@ -1,9 +1,10 @@
-using Cavra.Actors.ApiHost.Executions;
+using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Schedules;
+namespace Cavra.Actors.ApiHost.Endpoints.Schedules;
 
 /// <summary>Reads a schedule from a request's body.</summary>
 internal static class ScheduleBody

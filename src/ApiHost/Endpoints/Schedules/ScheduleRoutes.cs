@@ -1,16 +1,17 @@
-using Cavra.Actors.ApiHost.Accounts;
+using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Idempotency;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
-using Cavra.Actors.Clock;
+using Cavra.Actors.ApiHost.Http.Idempotency;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Schedules;
+namespace Cavra.Actors.ApiHost.Endpoints.Schedules;
 
 /// <summary>
 /// Schedules (docs/guides/schedules.md): who may read runs may read them, and operators change them. Not through a service account: a

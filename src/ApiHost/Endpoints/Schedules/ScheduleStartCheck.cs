@@ -1,10 +1,11 @@
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Schedules;
+namespace Cavra.Actors.ApiHost.Endpoints.Schedules;
 
 /// <summary>Plans what a schedule would start, as it would itself.</summary>
 internal static class ScheduleStartCheck

@@ -1,8 +1,9 @@
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Domain.Sources;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Sources;
 
-namespace Cavra.Actors.ApiHost.Sources;
+namespace Cavra.Actors.ApiHost.Endpoints.Sources;
 
 /// <summary>A source as an admin sets it.</summary>
 internal static class SourceBody

@@ -1,10 +1,12 @@
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Sources;
+using Cavra.Actors.Domain.Sources;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sources;
 
-namespace Cavra.Actors.ApiHost.Sources;
+namespace Cavra.Actors.ApiHost.Endpoints.Sources;
 
 /// <summary>That somebody looks for the commit.</summary>
 internal sealed record PushAnswer(bool Accepted);

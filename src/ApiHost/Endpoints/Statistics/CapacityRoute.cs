@@ -1,10 +1,10 @@
-using Cavra.Actors.ApiHost.Accounts;
+using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Queries;
 
-namespace Cavra.Actors.ApiHost.Statistics;
+namespace Cavra.Actors.ApiHost.Endpoints.Statistics;
 
 /// <summary><c>GET /api/v1/worker-history</c>: how busy the workers were within a day.</summary>
 internal sealed class CapacityRoute(ICapacityHistory history, EnvironmentScope scope, TimeProvider time)

@@ -1,7 +1,7 @@
-using Cavra.Actors.Operations;
+using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Queries;
 
-namespace Cavra.Actors.ApiHost.Statistics;
+namespace Cavra.Actors.ApiHost.Endpoints.Statistics;
 
 /// <summary>Notes once a minute how busy the workers are. Every API host does it: the database keeps one sample for each minute.</summary>
 internal sealed partial class CapacitySampler(ICapacityHistory history, TimeProvider time, ILogger<CapacitySampler> log)

@@ -1,11 +1,11 @@
-using Cavra.Actors.ApiHost.Accounts;
+using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 
-namespace Cavra.Actors.ApiHost.Statistics;
+namespace Cavra.Actors.ApiHost.Endpoints.Statistics;
 
 /// <summary><c>GET /api/v1/runbooks/{id}/statistics</c>: how its runs went, in one bounded answer.</summary>
 internal sealed class RunbookStatisticsRoute(IRunbookStatistics statistics, IGrainFactory grains, EnvironmentScope scope, TimeProvider time)

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.ApiHost.Statistics;
+namespace Cavra.Actors.ApiHost.Endpoints.Statistics;
 
 /// <summary>What the routes for statistics need, and the routes.</summary>
 internal static class StatisticsRoutes

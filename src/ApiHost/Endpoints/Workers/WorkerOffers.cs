@@ -1,8 +1,9 @@
 using Cavra.Actors.Identity;
+using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.ApiHost.Workers;
+namespace Cavra.Actors.ApiHost.Endpoints.Workers;
 
 /// <summary>Says before anything starts, and before a person is asked, what no worker of the tenant could do.</summary>
 internal static class WorkerOffers

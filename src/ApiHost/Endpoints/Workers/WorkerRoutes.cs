@@ -1,15 +1,15 @@
-using Cavra.Actors.ApiHost.Accounts;
+using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Idempotency;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.Idempotency;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.ApiHost.Workers;
+namespace Cavra.Actors.ApiHost.Endpoints.Workers;
 
 /// <summary>
 /// Contract section Workers: list, one, drain, undrain, unregister. A worker that serves other tenants only does not exist for the caller.

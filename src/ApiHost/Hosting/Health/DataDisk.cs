@@ -1,4 +1,4 @@
-namespace Cavra.Actors.ApiHost.Health;
+namespace Cavra.Actors.ApiHost.Hosting.Health;
 
 /// <summary>
 /// The disk of the data directory: evidence anchors, sealed credentials and, with the private PostgreSQL, the database need room on it.

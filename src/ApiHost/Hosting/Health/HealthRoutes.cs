@@ -1,11 +1,10 @@
-using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
-using Cavra.Actors.Policy;
-using Cavra.Actors.Telemetry;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Telemetry.Metrics;
 
-namespace Cavra.Actors.ApiHost.Health;
+namespace Cavra.Actors.ApiHost.Hosting.Health;
 
 /// <summary><c>/healthz</c> (the process answers), <c>/readyz</c> (database and runtime answer) and <c>/metrics</c>.</summary>
 internal sealed class HealthRoutes(Readiness readiness, MetricRegistry metrics, PolicyDataSource policy, ApiSettings settings)

@@ -1,8 +1,8 @@
 using System.Diagnostics.Metrics;
-using Cavra.Actors.Operations;
+using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Queries;
 
-namespace Cavra.Actors.ApiHost.Health;
+namespace Cavra.Actors.ApiHost.Hosting.Health;
 
 /// <summary>
 /// Gauges of what the database holds. Read every ten seconds and not at each scrape, so that scrapes cannot load the database. When it

@@ -1,10 +1,11 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
-using Cavra.Actors.ApiHost.Executions.Events;
-using Cavra.Actors.Clock;
+using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
+using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
 
-namespace Cavra.Actors.ApiHost.Health;
+namespace Cavra.Actors.ApiHost.Hosting.Health;
 
 /// <summary>The edge and the process in numbers: requests, sockets, credentials, memory, garbage collection, clock, policy data.</summary>
 internal sealed class ProcessMetrics

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.ApiHost.Health;
+namespace Cavra.Actors.ApiHost.Hosting.Health;
 
 /// <summary>One thing that the host cannot do without.</summary>
 /// <param name="Name">Its name in <c>/readyz</c>.</param>

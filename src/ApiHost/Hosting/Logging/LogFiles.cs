@@ -1,7 +1,7 @@
-using Cavra.Actors.Installation;
-using Cavra.Actors.Telemetry;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Telemetry.Logging;
 
-namespace Cavra.Actors.ApiHost.Logging;
+namespace Cavra.Actors.ApiHost.Hosting.Logging;
 
 /// <summary>
 /// Where the host's log lines go: <c>LOGS/api.log</c> (of a host with another name, its own), and standard output when that is not a terminal.

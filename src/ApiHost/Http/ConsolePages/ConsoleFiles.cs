@@ -2,7 +2,7 @@ using System.Collections.Frozen;
 using System.IO.Compression;
 using System.Text.RegularExpressions;
 
-namespace Cavra.Actors.ApiHost.ConsolePages;
+namespace Cavra.Actors.ApiHost.Http.ConsolePages;
 
 /// <summary>The built console (<c>src/Console</c>), read into memory once at start: a few files, most of them compressed well.</summary>
 internal sealed partial class ConsoleFiles

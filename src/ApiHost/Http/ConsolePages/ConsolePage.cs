@@ -1,8 +1,7 @@
 using System.Collections.Frozen;
 using Cavra.Actors.ApiHost.Hosting;
-using Cavra.Actors.ApiHost.Http;
 
-namespace Cavra.Actors.ApiHost.ConsolePages;
+namespace Cavra.Actors.ApiHost.Http.ConsolePages;
 
 /// <summary>
 /// Serves the console on the API's port. Its pages are addresses without a file of their own: each gets the same document, and the script in it reads

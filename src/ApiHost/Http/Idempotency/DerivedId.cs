@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Idempotency;
+namespace Cavra.Actors.ApiHost.Http.Idempotency;
 
 /// <summary>
 /// Ids of things that a request makes in a transaction of their own, apart from its mark. Made from the request's key, so that a repeat after a crash

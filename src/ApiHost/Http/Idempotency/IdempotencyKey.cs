@@ -1,6 +1,4 @@
-using Cavra.Actors.ApiHost.Http;
-
-namespace Cavra.Actors.ApiHost.Idempotency;
+namespace Cavra.Actors.ApiHost.Http.Idempotency;
 
 /// <summary>
 /// The key of a request: header <c>Idempotency-Key</c>, on create also the body field <c>idempotency_key</c>; 1..255 visible ASCII characters.

@@ -1,11 +1,10 @@
 using System.Collections.Concurrent;
-using Cavra.Actors.ApiHost.Executions;
-using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Idempotency;
+namespace Cavra.Actors.ApiHost.Http.Idempotency;
 
 /// <summary>
 /// Repeats of POSTs. Of equal requests at the same time in this host one runs and the others wait for it, at most

@@ -1,6 +1,6 @@
 using Cavra.Actors.Identity;
 
-namespace Cavra.Actors.ApiHost.Identity;
+namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>The API's roles; everything else in a token's <c>roles</c> is a group.</summary>
 internal static class Roles

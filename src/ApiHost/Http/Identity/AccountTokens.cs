@@ -1,8 +1,9 @@
 using Cavra.Actors.Accounts;
-using Cavra.Actors.Clock;
+using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Domain.Accounts;
 using Cavra.Actors.Identity;
 
-namespace Cavra.Actors.ApiHost.Identity;
+namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>Turns an account's token into its caller. Each request looks anew, for a token may be revoked at any time.</summary>
 internal sealed class AccountTokens(IAccountDirectory directory, RequestBudgets budgets, WallClock clock)

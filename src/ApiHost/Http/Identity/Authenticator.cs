@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Subjects;
 
-namespace Cavra.Actors.ApiHost.Identity;
+namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>
 /// Turns a bearer token into its caller. Verified tokens are kept by their SHA-256 until they expire, so that a request costs one hash; at most

@@ -2,7 +2,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace Cavra.Actors.ApiHost.Identity;
+namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>A verified token: who it is, until when, and the subject's request budget.</summary>
 internal sealed class Caller(Actor actor, DateTimeOffset expires, RequestBudget budget)

@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 
-namespace Cavra.Actors.ApiHost.Identity;
+namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>
 /// Where an issuer's tokens say who somebody is (docs/guides/identity.md). A claim is named by its path: <c>tid</c>, <c>realm_access.roles</c>,
@@ -46,7 +46,7 @@ internal sealed record ClaimMap
     public IEnumerable<string> Effective(IReadOnlyCollection<string> named)
     {
         if (Granted is null) return named;
-        var groups = named.Where(n => !Identity.Roles.All.Contains(n));
+        var groups = named.Where(n => !Http.Identity.Roles.All.Contains(n));
         return groups.Concat(named.SelectMany(n => Granted.GetValueOrDefault(n, []))).Distinct(StringComparer.Ordinal);
     }
 }

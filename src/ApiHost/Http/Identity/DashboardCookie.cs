@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
-using Cavra.Actors.Clock;
+using Cavra.Actors.Application.Clock;
 using Microsoft.AspNetCore.Authentication.Cookies;
 using Microsoft.AspNetCore.DataProtection;
 
-namespace Cavra.Actors.ApiHost.Identity;
+namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>
 /// Carries an administrator's token to the pages of the Orleans dashboard, for a browser sends no bearer token when it loads a page. The cookie is

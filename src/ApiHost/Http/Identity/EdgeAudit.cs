@@ -1,11 +1,10 @@
 using Cavra.Actors.Accounts;
-using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Identity;
+namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>
 /// Leaves a trace of what the gate refused. Who is known and lacks the role has a row of each attempt, up to a bound per minute; beyond it, and for
@@ -71,7 +70,7 @@ internal sealed partial class EdgeAudit(IAuditLog log, TimeProvider time, ILogge
             return;
         }
 
-        var ((action, thing), ip, trace) = (what, Caller.AddressOf(context), Http.RequestTrace.Of(context).TraceId);
+        var ((action, thing), ip, trace) = (what, Caller.AddressOf(context), RequestTrace.Of(context).TraceId);
         await Write(new AuditEntry(time.GetUtcNow(), actor.Subject, actor.Tenant, action, thing, code, ip, trace, detail));
     }
 

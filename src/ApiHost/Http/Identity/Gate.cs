@@ -1,10 +1,9 @@
 using Cavra.Actors.ApiHost.Hosting;
-using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Mcp;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Identity;
 
-namespace Cavra.Actors.ApiHost.Identity;
+namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>
 /// Stands before every route: port, token, request budget, role, in this order. What a route asks for is its <see cref="Access"/>; a route that has

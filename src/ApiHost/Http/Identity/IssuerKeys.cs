@@ -2,7 +2,7 @@ using System.Collections.Frozen;
 using System.Numerics;
 using Microsoft.IdentityModel.Tokens;
 
-namespace Cavra.Actors.ApiHost.Identity;
+namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>
 /// Which keys of an issuer may sign tokens: EC P-256 for ES256, RSA of 2048 bits or more for RS256. No other algorithm is accepted.

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.ApiHost.Identity;
+namespace Cavra.Actors.ApiHost.Http.Identity;
 
 internal sealed partial class KeyRing
 {

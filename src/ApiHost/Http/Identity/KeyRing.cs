@@ -2,7 +2,7 @@ using System.Collections.Frozen;
 using System.Net;
 using Microsoft.IdentityModel.Tokens;
 
-namespace Cavra.Actors.ApiHost.Identity;
+namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>
 /// The issuer's public keys, from a JWKS file or URL (setting <c>CAVRA_JWKS</c>). An unknown key id makes it look again, at most once in 30 s, so

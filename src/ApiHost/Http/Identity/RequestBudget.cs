@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace Cavra.Actors.ApiHost.Identity;
+namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>A token bucket: <paramref name="perSecond"/> requests a second, up to <paramref name="burst"/> at once.</summary>
 internal sealed class RequestBudget(TimeProvider time, int perSecond, int burst)

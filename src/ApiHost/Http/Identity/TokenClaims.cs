@@ -1,10 +1,10 @@
-using Cavra.Actors.Accounts;
+using Cavra.Actors.Domain.Accounts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Sessions;
 using Microsoft.IdentityModel.Tokens;
 
-namespace Cavra.Actors.ApiHost.Identity;
+namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>
 /// Judges the claims of a token whose signature is good. What it says of a refusal goes to the caller, who can read his own token, and to the log.

@@ -1,7 +1,7 @@
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 
-namespace Cavra.Actors.ApiHost.Identity;
+namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>
 /// Verifies JWTs: ES256 or RS256 by a key that the issuer publishes, and no member named twice. Encrypted tokens, and keys that a token brings

@@ -1,8 +1,7 @@
 using System.Text.Json.Nodes;
-using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Runbooks.Schema;
 
-namespace Cavra.Actors.ApiHost.OpenApi;
+namespace Cavra.Actors.ApiHost.Http.OpenApi;
 
 /// <summary>A JSON body that a route takes.</summary>
 /// <param name="Name">Its name among the document's schemas.</param>

@@ -1,9 +1,8 @@
-using Cavra.Actors.ApiHost.Agents.Frames;
-using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Workers.Frames;
+using Cavra.Actors.Runbooks.Model;
 
-namespace Cavra.Actors.ApiHost.OpenApi;
+namespace Cavra.Actors.ApiHost.Http.OpenApi;
 
 /// <summary><c>/openapi/v1.json</c> and <c>/schemas/</c>.</summary>
 internal static class DocumentRoutes

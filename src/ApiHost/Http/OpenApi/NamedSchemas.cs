@@ -1,9 +1,8 @@
 using System.Text.Json.Nodes;
 using System.Text.Json.Schema;
 using System.Text.Json.Serialization.Metadata;
-using Cavra.Actors.ApiHost.Http;
 
-namespace Cavra.Actors.ApiHost.OpenApi;
+namespace Cavra.Actors.ApiHost.Http.OpenApi;
 
 /// <summary>The document's <c>components/schemas</c>: every wire type and every body stands there once, and all others refer to it by name.</summary>
 internal sealed class NamedSchemas

@@ -1,9 +1,8 @@
 using System.Text.Json.Nodes;
-using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
+using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.OpenApi;
+namespace Cavra.Actors.ApiHost.Http.OpenApi;
 
 /// <summary>The OpenAPI 3.1 document of every mapped route, made from the routes' own metadata.</summary>
 internal static class OpenApiDocument

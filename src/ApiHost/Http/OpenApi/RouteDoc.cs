@@ -1,6 +1,6 @@
-using Cavra.Actors.ApiHost.Executions;
+using Cavra.Actors.ApiHost.Endpoints.Executions;
 
-namespace Cavra.Actors.ApiHost.OpenApi;
+namespace Cavra.Actors.ApiHost.Http.OpenApi;
 
 /// <summary>What the OpenAPI document says of a route; stands on every route as metadata (a test holds that).</summary>
 internal sealed record RouteDoc(string Summary)

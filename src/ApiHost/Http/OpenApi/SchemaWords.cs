@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 
-namespace Cavra.Actors.ApiHost.OpenApi;
+namespace Cavra.Actors.ApiHost.Http.OpenApi;
 
 /// <summary>A schema in a few words, for errors and tables: <c>an integer from 1 to 10000</c>.</summary>
 internal static class SchemaWords

@@ -1,9 +1,8 @@
 using System.Reflection;
 using System.Text.Json.Nodes;
 using System.Text.Json.Schema;
-using Cavra.Actors.ApiHost.Http;
 
-namespace Cavra.Actors.ApiHost.OpenApi;
+namespace Cavra.Actors.ApiHost.Http.OpenApi;
 
 /// <summary>
 /// A wire type's schema as a document of its own: required is what the reader asks for, and a type that stands in several places is written out

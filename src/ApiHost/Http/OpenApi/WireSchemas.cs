@@ -4,7 +4,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.OpenApi;
+namespace Cavra.Actors.ApiHost.Http.OpenApi;
 
 /// <summary>JSON Schemas of wire types, from the same metadata that writes them.</summary>
 internal static class WireSchemas

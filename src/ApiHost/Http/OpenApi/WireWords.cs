@@ -2,7 +2,7 @@ using System.Reflection;
 using System.Xml.Linq;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.ApiHost.OpenApi;
+namespace Cavra.Actors.ApiHost.Http.OpenApi;
 
 /// <summary>
 /// What the wire types' own documentation says of them and their members, for schemas and pages. The compiler writes it beside each library;

@@ -1,11 +1,11 @@
 using System.Security.Claims;
 using Cavra.Actors.ApiHost.Hosting;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.Clock;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Application.Clock;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 
-namespace Cavra.Actors.ApiHost.SignIn;
+namespace Cavra.Actors.ApiHost.Http.SignIn;
 
 /// <summary>
 /// What a browser keeps between two loads of the page: its token, sealed in a cookie that goes to <c>/auth</c> alone. The page asks for the token and

@@ -1,5 +1,5 @@
 using Cavra.Actors.ApiHost.Hosting;
-using Cavra.Actors.Clock;
+using Cavra.Actors.Application.Clock;
 using Microsoft.AspNetCore.Authentication.Cookies;
 using Microsoft.AspNetCore.Authentication.OpenIdConnect;
 using Microsoft.AspNetCore.DataProtection;
@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.Extensions.Options;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 
-namespace Cavra.Actors.ApiHost.SignIn;
+namespace Cavra.Actors.ApiHost.Http.SignIn;
 
 /// <summary>The framework's own handlers, as the console's sign-in uses them (docs/adr/0016).</summary>
 internal static class ConsoleAuthentication

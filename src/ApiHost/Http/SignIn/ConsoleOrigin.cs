@@ -1,7 +1,7 @@
 using System.Net;
 using Cavra.Actors.ApiHost.Hosting;
 
-namespace Cavra.Actors.ApiHost.SignIn;
+namespace Cavra.Actors.ApiHost.Http.SignIn;
 
 /// <summary>Whether a sign-in request comes from the console's own page.</summary>
 internal static class ConsoleOrigin

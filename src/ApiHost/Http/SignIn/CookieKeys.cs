@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.DataProtection.Repositories;
 using Microsoft.AspNetCore.DataProtection.XmlEncryption;
 using Microsoft.Extensions.Options;
 
-namespace Cavra.Actors.ApiHost.SignIn;
+namespace Cavra.Actors.ApiHost.Http.SignIn;
 
 /// <summary>
 /// Keeps the keys that seal cookies in the database, where every API host reads them, encrypted by a key that all hosts of the installation have and

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Authentication.OpenIdConnect;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 using Microsoft.IdentityModel.Tokens;
 
-namespace Cavra.Actors.ApiHost.SignIn;
+namespace Cavra.Actors.ApiHost.Http.SignIn;
 
 /// <summary>The console's part in what the framework's OpenID Connect handler does.</summary>
 internal sealed partial class IssuerEvents(ApiSettings settings, BrowserSession sessions, ILogger<IssuerEvents> logger) : OpenIdConnectEvents

@@ -1,11 +1,10 @@
 using Cavra.Actors.ApiHost.Hosting;
-using Cavra.Actors.ApiHost.Http;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.OpenIdConnect;
 using Microsoft.Extensions.Options;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 
-namespace Cavra.Actors.ApiHost.SignIn;
+namespace Cavra.Actors.ApiHost.Http.SignIn;
 
 /// <summary>
 /// Sign-in at the configured issuer: code flow with PKCE by the framework's handler. The code is redeemed here and not in the browser, so that no

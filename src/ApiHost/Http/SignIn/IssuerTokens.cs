@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Authentication.OpenIdConnect;
 using Microsoft.Extensions.Options;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 
-namespace Cavra.Actors.ApiHost.SignIn;
+namespace Cavra.Actors.ApiHost.Http.SignIn;
 
 /// <summary>Gets the next access token from the issuer, without the person (RFC 6749, section 6).</summary>
 internal sealed partial class IssuerTokens(IOptionsMonitor<OpenIdConnectOptions> issuer, ILogger<IssuerTokens> logger)

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Runtime.InteropServices;
 
-namespace Cavra.Actors.ApiHost.SignIn;
+namespace Cavra.Actors.ApiHost.Http.SignIn;
 
 /// <summary>
 /// Which user of this machine holds the other end of a loopback connection, from the kernel's table. Development sign-in asks for no password; it

@@ -1,11 +1,10 @@
 using Cavra.Actors.ApiHost.Hosting;
-using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
-using Cavra.Actors.Clock;
-using Cavra.Actors.Installation;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Installation.Keys;
 
-namespace Cavra.Actors.ApiHost.SignIn;
+namespace Cavra.Actors.ApiHost.Http.SignIn;
 
 /// <summary>How the console's people sign in and out (docs/adr/0016). Open without a token; each answers the console's own page only.</summary>
 internal sealed class SignInRoutes(ApiSettings settings, BrowserSession sessions, IssuerSignIn issuer, WallClock clock)

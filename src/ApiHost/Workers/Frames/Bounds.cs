@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 
-namespace Cavra.Actors.ApiHost.Agents.Frames;
+namespace Cavra.Actors.ApiHost.Workers.Frames;
 
 /// <summary>What the members of a type may be: the one source for checking a value and for its schema.</summary>
 internal interface IBounds

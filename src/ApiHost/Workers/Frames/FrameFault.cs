@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 
-namespace Cavra.Actors.ApiHost.Agents.Frames;
+namespace Cavra.Actors.ApiHost.Workers.Frames;
 
 /// <summary>Where a frame is wrong and what would be right there. Never what was sent, nor names that no frame has: either may be secret.</summary>
 /// <param name="Path">A JSON path such as <c>$.checks[0].name</c>.</param>

@@ -1,10 +1,10 @@
 using System.Collections.Frozen;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepData;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.ApiHost.Agents.Frames;
+namespace Cavra.Actors.ApiHost.Workers.Frames;
 
 /// <summary>
 /// A kind of frame: which way it goes, and what may stand in it. Schemas, checks and docs/reference/agent-protocol.md come from this table.

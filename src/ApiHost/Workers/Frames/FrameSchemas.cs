@@ -1,10 +1,10 @@
 using System.Collections.Frozen;
 using System.Reflection;
 using System.Text.Json.Nodes;
-using Cavra.Actors.ApiHost.OpenApi;
+using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.ApiHost.Agents.Frames;
+namespace Cavra.Actors.ApiHost.Workers.Frames;
 
 /// <summary>The JSON Schema of each frame, from the record that it is read into, the bounds by which it is checked, and its comments.</summary>
 internal static class FrameSchemas

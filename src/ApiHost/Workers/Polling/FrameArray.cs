@@ -1,6 +1,6 @@
 using Cavra.Actors.ApiHost.Http;
 
-namespace Cavra.Actors.ApiHost.Agents.Polling;
+namespace Cavra.Actors.ApiHost.Workers.Polling;
 
 /// <summary>A body that is a JSON array of frames, each as its own bytes: one that is malformed does not take the others with it.</summary>
 internal static class FrameArray

@@ -1,10 +1,10 @@
-using Cavra.Actors.Operations;
+using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.ApiHost.Agents.Polling;
+namespace Cavra.Actors.ApiHost.Workers.Polling;
 
 /// <summary>A polled channel from its opening to its end: what its worker's grain calls, and the silence after which nobody comes any more.</summary>
 internal sealed class OpenPoll

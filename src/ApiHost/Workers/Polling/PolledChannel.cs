@@ -1,7 +1,7 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.ApiHost.Agents.Polling;
+namespace Cavra.Actors.ApiHost.Workers.Polling;
 
 /// <summary>
 /// The HTTP wire of an <see cref="AgentLink"/>. What went down is kept until a later request says that it came: an answer may be lost on its way,

@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
-using Cavra.Actors.ApiHost.Health;
 using Cavra.Actors.ApiHost.Hosting;
+using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.ApiHost.Agents.Polling;
+namespace Cavra.Actors.ApiHost.Workers.Polling;
 
 /// <summary>
 /// <c>POST /api/v1/agent/{worker_id}/frames</c>: a worker's channel where no WebSocket gets through. One request carries frames both ways and waits

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Cavra.Actors.Hosts.Certificates;
+namespace Cavra.Actors.Application.Hosts.Certificates;
 
 /// <summary>What signs certificates for logins, in every process that hands work to workers.</summary>
 public static class CertificateServices

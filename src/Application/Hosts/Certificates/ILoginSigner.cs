@@ -1,8 +1,9 @@
-using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Credentials.Ssh;
+using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Identity;
 
-namespace Cavra.Actors.Hosts.Certificates;
+namespace Cavra.Actors.Application.Hosts.Certificates;
 
 /// <summary>The SSH CA that hosts of a tenant trust: the installation's own, or Vault's.</summary>
 public interface ILoginSigner

@@ -1,17 +1,20 @@
 using System.Security.Cryptography;
-using Cavra.Actors.Clock;
-using Cavra.Actors.Credentials;
+using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Application.Operations;
+using Cavra.Actors.Credentials.Memory;
+using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Credentials.Ssh;
+using Cavra.Actors.Credentials.Vault;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepConnectors.Ssh;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
-using Cavra.Actors.StepConnectors.Ssh;
-using Cavra.Actors.StepData;
 using Cavra.Actors.Wire;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Hosts.Certificates;
+namespace Cavra.Actors.Application.Hosts.Certificates;
 
 /// <summary>
 /// Signs certificates for the logins of steps. Agents are not trusted to say what they run: the session says which command is out at the worker, and

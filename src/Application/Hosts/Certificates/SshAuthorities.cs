@@ -1,8 +1,10 @@
-using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Memory;
+using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Credentials.Ssh;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 
-namespace Cavra.Actors.Hosts.Certificates;
+namespace Cavra.Actors.Application.Hosts.Certificates;
 
 /// <summary>
 /// The SSH CAs by whose certificates steps log in to hosts, one for each tenant: with one for all, an admin of one tenant could enter another's

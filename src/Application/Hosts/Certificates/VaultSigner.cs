@@ -1,9 +1,10 @@
-using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Ssh;
+using Cavra.Actors.Credentials.Vault;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Microsoft.Extensions.Configuration;
 
-namespace Cavra.Actors.Hosts.Certificates;
+namespace Cavra.Actors.Application.Hosts.Certificates;
 
 /// <summary>Vault's SSH engine as the CA (<c>CAVRA_VAULT__SSH_ROLE</c>).</summary>
 public sealed class VaultSigner : ILoginSigner, IDisposable

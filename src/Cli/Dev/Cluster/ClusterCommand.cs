@@ -1,9 +1,9 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Dev.Up;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Cli.Up;
 
-namespace Cavra.Actors.Cli.Cluster;
+namespace Cavra.Actors.Cli.Dev.Cluster;
 
 /// <summary><c>cavra cluster up</c></summary>
 internal static class ClusterCommand

@@ -1,7 +1,7 @@
-using Cavra.Actors.Cli.Up;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Cli.Dev.Up;
+using Cavra.Actors.Installation.Files;
 
-namespace Cavra.Actors.Cli.Cluster;
+namespace Cavra.Actors.Cli.Dev.Cluster;
 
 /// <summary>Supervises a local cluster: its PostgreSQL, silos, API hosts, workers and engines (<c>cavra cluster up</c>).</summary>
 internal sealed class ClusterSupervisor(CliContext context, LocalCluster cluster, int silos, int apis, int engines)

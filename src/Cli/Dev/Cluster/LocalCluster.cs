@@ -1,7 +1,8 @@
-using Cavra.Actors.Cli.Up;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Cli.Dev.Up;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Runtime;
 
-namespace Cavra.Actors.Cli.Cluster;
+namespace Cavra.Actors.Cli.Dev.Cluster;
 
 /// <summary>
 /// The programs of a cluster on this machine: how each is started. All share one data directory; each host has a name, and its files have it too.

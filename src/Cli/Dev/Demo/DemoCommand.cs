@@ -1,14 +1,14 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Demo.Machines;
+using Cavra.Actors.Cli.Dev.Demo.Machines;
+using Cavra.Actors.Cli.Dev.Up;
 using Cavra.Actors.Cli.Hosts;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Cli.Up;
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 
-namespace Cavra.Actors.Cli.Demo;
+namespace Cavra.Actors.Cli.Dev.Demo;
 
 /// <summary><c>cavra demo hosts</c></summary>
 internal static class DemoCommand

@@ -1,7 +1,7 @@
-using Cavra.Actors.Cli.Demo.Machines;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Cli.Dev.Demo.Machines;
+using Cavra.Actors.Installation.Files;
 
-namespace Cavra.Actors.Cli.Demo;
+namespace Cavra.Actors.Cli.Dev.Demo;
 
 /// <summary>The five hosts of the demo: what they are, and how they are started and removed.</summary>
 internal static class DemoHosts

@@ -1,11 +1,11 @@
 using System.Net.Http.Headers;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Demo.Machines;
+using Cavra.Actors.Cli.Dev.Demo.Machines;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 
-namespace Cavra.Actors.Cli.Demo;
+namespace Cavra.Actors.Cli.Dev.Demo;
 
 /// <summary>The demo hosts in the installation's inventory, with the credential that holds their key.</summary>
 internal sealed class DemoInventory(ApiClient api)

@@ -1,6 +1,7 @@
-using Cavra.Actors.Installation;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Installation.Files;
 
-namespace Cavra.Actors.Cli.Demo;
+namespace Cavra.Actors.Cli.Dev.Demo;
 
 /// <summary>Takes the demo hosts out of the inventory, while the API answers, and off this machine.</summary>
 internal static class DemoRemoval
@@ -49,7 +50,7 @@ internal static class DemoRemoval
         }
         catch (CliFailureException e)
         {
-            await context.Error.WriteLineAsync($"cavra: the demo hosts were not {done} completely: {Terminal.SafeText.Line(e.Message)}");
+            await context.Error.WriteLineAsync($"cavra: the demo hosts were not {done} completely: {SafeText.Line(e.Message)}");
         }
     }
 }

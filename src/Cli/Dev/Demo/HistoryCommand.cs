@@ -2,7 +2,7 @@ using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 
-namespace Cavra.Actors.Cli.Demo;
+namespace Cavra.Actors.Cli.Dev.Demo;
 
 /// <summary><c>cavra demo history</c></summary>
 internal static class HistoryCommand

@@ -2,7 +2,7 @@ using System.Net.Http.Headers;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
 
-namespace Cavra.Actors.Cli.Demo;
+namespace Cavra.Actors.Cli.Dev.Demo;
 
 /// <summary>The web shop on which the made-up history takes place: hosts that answer nobody, the account of an AI agent, and a hook.</summary>
 internal sealed class MadeUpShop(ApiClient api)

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using Cavra.Actors.Cli.Up;
-using Cavra.Actors.Cli.Verify;
+using Cavra.Actors.Cli.Dev.Up;
+using Cavra.Actors.Cli.Dev.Verify;
 
-namespace Cavra.Actors.Cli.GameDay;
+namespace Cavra.Actors.Cli.Dev.GameDay;
 
 /// <summary><c>cavra gameday</c></summary>
 internal static class GameDayCommand

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Cli.GameDay;
+namespace Cavra.Actors.Cli.Dev.GameDay;
 
 /// <summary>What a game day expects and what it saw, a line each, and the verdict.</summary>
 internal sealed class GameDayReport(TextWriter output)

@@ -1,9 +1,9 @@
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Dev.Up;
+using Cavra.Actors.Cli.Dev.Verify;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Cli.Up;
-using Cavra.Actors.Cli.Verify;
 
-namespace Cavra.Actors.Cli.GameDay;
+namespace Cavra.Actors.Cli.Dev.GameDay;
 
 /// <summary>The worker that runs a step is killed; what people expect of the installation is checked one by one.</summary>
 internal static class WorkerLoss

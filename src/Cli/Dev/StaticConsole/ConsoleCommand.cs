@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Cavra.Actors.Cli.Up;
+using Cavra.Actors.Cli.Dev.Up;
 
-namespace Cavra.Actors.Cli.StaticConsole;
+namespace Cavra.Actors.Cli.Dev.StaticConsole;
 
 /// <summary><c>cavra console --static DIR</c></summary>
 internal static class ConsoleCommand

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Cli.StaticConsole;
+namespace Cavra.Actors.Cli.Dev.StaticConsole;
 
 /// <summary>
 /// The built console as a demo: the same files, with a mark in the page by which the script takes made-up data in place of the API. Addresses are

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Cavra.Actors.Cli.Up;
+namespace Cavra.Actors.Cli.Dev.Up;
 
 /// <summary>How a program of the installation is started.</summary>
 /// <param name="Name">What people call it: <c>API</c>, <c>worker local-1</c>.</param>

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
-using Cavra.Actors.Cli.Demo;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Cli.Dev.Demo;
+using Cavra.Actors.Installation.Files;
 
-namespace Cavra.Actors.Cli.Up;
+namespace Cavra.Actors.Cli.Dev.Up;
 
 /// <summary><c>cavra down</c></summary>
 internal static class DownCommand

@@ -1,6 +1,6 @@
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 
-namespace Cavra.Actors.Cli.Up;
+namespace Cavra.Actors.Cli.Dev.Up;
 
 /// <summary>What a supervisor that was killed left running. Ids in the file only count when the process works for this data directory.</summary>
 internal static class Leftovers

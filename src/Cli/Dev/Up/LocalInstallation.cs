@@ -1,6 +1,7 @@
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Runtime;
 
-namespace Cavra.Actors.Cli.Up;
+namespace Cavra.Actors.Cli.Dev.Up;
 
 /// <summary>The programs of one local installation: how each is started, and where its files are.</summary>
 internal sealed class LocalInstallation(CliContext context, UpSettings settings, Programs programs)

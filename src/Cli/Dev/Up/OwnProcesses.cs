@@ -1,6 +1,6 @@
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 
-namespace Cavra.Actors.Cli.Up;
+namespace Cavra.Actors.Cli.Dev.Up;
 
 /// <summary>
 /// Processes that work for one data directory. A number in a file proves nothing: the system uses numbers again, and a copy of the directory names

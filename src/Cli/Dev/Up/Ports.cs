@@ -1,8 +1,8 @@
-using Cavra.Actors.Cli.Terminal;
 using System.Net;
 using System.Net.Sockets;
+using Cavra.Actors.Cli.Terminal;
 
-namespace Cavra.Actors.Cli.Up;
+namespace Cavra.Actors.Cli.Dev.Up;
 
 /// <summary>Looks whether the ports are free before anything is started, so that the person reads one clear line and not a stack trace.</summary>
 internal static class Ports

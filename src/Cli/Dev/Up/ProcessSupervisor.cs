@@ -1,8 +1,8 @@
-using Cavra.Actors.Cli.Demo;
+using Cavra.Actors.Cli.Dev.Demo;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 
-namespace Cavra.Actors.Cli.Up;
+namespace Cavra.Actors.Cli.Dev.Up;
 
 /// <summary>What a program of a local installation is. They stop in this order: each has those that it needs for as long as it runs.</summary>
 internal enum ProgramRole

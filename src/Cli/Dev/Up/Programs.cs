@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Cli.Up;
+namespace Cavra.Actors.Cli.Dev.Up;
 
 /// <summary>Where the programs lie that <c>up</c> starts: beside this one, in the build's output or in a published folder.</summary>
 internal sealed record Programs(string ApiHost, string WorkerAgent)

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Cavra.Actors.Cli.Up;
+namespace Cavra.Actors.Cli.Dev.Up;
 
 /// <summary>
 /// What an installed <c>cavra</c> needs of the system: PostgreSQL, bubblewrap and their like. The script beside the program looks for them and

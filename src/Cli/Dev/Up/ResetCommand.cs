@@ -1,8 +1,8 @@
 using System.CommandLine;
-using Cavra.Actors.Cli.Demo;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Cli.Dev.Demo;
+using Cavra.Actors.Installation.Files;
 
-namespace Cavra.Actors.Cli.Up;
+namespace Cavra.Actors.Cli.Dev.Up;
 
 /// <summary><c>cavra reset</c></summary>
 internal static class ResetCommand

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Cavra.Actors.Cli.Up;
+namespace Cavra.Actors.Cli.Dev.Up;
 
 /// <summary>Signals to processes by id.</summary>
 internal static partial class Signals

@@ -1,6 +1,6 @@
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 
-namespace Cavra.Actors.Cli.Up;
+namespace Cavra.Actors.Cli.Dev.Up;
 
 /// <summary>Supervises an installation of one API host, which has a PostgreSQL of its own, and local workers (<c>cavra up</c>).</summary>
 internal sealed class Supervisor(CliContext context, LocalInstallation installation) : ProcessSupervisor(context, installation)

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 
-namespace Cavra.Actors.Cli.Up;
+namespace Cavra.Actors.Cli.Dev.Up;
 
 /// <summary><c>cavra up</c></summary>
 internal static class UpCommand

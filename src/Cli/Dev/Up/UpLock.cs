@@ -1,6 +1,6 @@
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 
-namespace Cavra.Actors.Cli.Up;
+namespace Cavra.Actors.Cli.Dev.Up;
 
 /// <summary>Keeps a second <c>up</c> (and a <c>reset</c>) away from a data directory that is in use. The kernel releases it when we die.</summary>
 internal sealed class UpLock : IDisposable

@@ -1,7 +1,7 @@
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 using Microsoft.Extensions.Configuration;
 
-namespace Cavra.Actors.Cli.Up;
+namespace Cavra.Actors.Cli.Dev.Up;
 
 /// <summary>The settings that the supervisor itself needs. Environment variables win over the file.</summary>
 internal sealed record UpSettings

@@ -1,6 +1,6 @@
 using Cavra.Actors.Cli.Terminal;
 
-namespace Cavra.Actors.Cli.Up;
+namespace Cavra.Actors.Cli.Dev.Up;
 
 /// <summary>Keeps one program running: when it dies it is started again after 1 s, 2 s, ... 10 s.</summary>
 internal sealed class Watch(CliContext context, Func<ChildProgram> program, Action changed) : IDisposable

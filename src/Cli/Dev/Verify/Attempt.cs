@@ -1,8 +1,8 @@
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Dev.Up;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Cli.Up;
 
-namespace Cavra.Actors.Cli.Verify;
+namespace Cavra.Actors.Cli.Dev.Verify;
 
 /// <summary>An attempt had its effect.</summary>
 internal sealed class NotStoppedException(string what) : Exception(what);

@@ -1,11 +1,11 @@
 using System.Net.Http.Headers;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Dev.Up;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Cli.Up;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 
-namespace Cavra.Actors.Cli.Verify;
+namespace Cavra.Actors.Cli.Dev.Verify;
 
 /// <summary>
 /// An installation of its own in a new folder, gone afterwards. Of this environment's settings it gets the policies' alone: whatever database, issuer

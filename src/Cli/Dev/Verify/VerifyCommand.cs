@@ -1,8 +1,8 @@
 using System.CommandLine;
+using Cavra.Actors.Cli.Dev.Up;
 using Cavra.Actors.Cli.Terminal;
-using Cavra.Actors.Cli.Up;
 
-namespace Cavra.Actors.Cli.Verify;
+namespace Cavra.Actors.Cli.Dev.Verify;
 
 /// <summary><c>cavra verify</c>: whether an installation with these policies holds against what goes wrong with agents and people.</summary>
 internal static class VerifyCommand

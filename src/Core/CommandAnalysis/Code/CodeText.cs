@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands.Code;
+namespace Cavra.Actors.CommandAnalysis.Code;
 
 /// <summary>What reads a text as code, as far as it decides how a value is quoted in it.</summary>
 internal enum CodeLanguage

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands.Code;
+namespace Cavra.Actors.CommandAnalysis.Code;
 
 /// <summary>Programs that make one shell text of their words, each by rules of its own.</summary>
 internal static class CommandLines

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands.Code;
+namespace Cavra.Actors.CommandAnalysis.Code;
 
 /// <summary>Which operands of an interpreter are code.</summary>
 internal enum CodeOperands

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands.Code;
+namespace Cavra.Actors.CommandAnalysis.Code;
 
 /// <summary>Reads one argument list by one row of the table.</summary>
 internal sealed class InterpreterReader(Interpreter row, IReadOnlyList<ShellWord> arguments)

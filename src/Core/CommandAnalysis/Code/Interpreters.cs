@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
-using static Cavra.Actors.Commands.Code.CodeLanguage;
+using static Cavra.Actors.CommandAnalysis.Code.CodeLanguage;
 
-namespace Cavra.Actors.Commands.Code;
+namespace Cavra.Actors.CommandAnalysis.Code;
 
 /// <summary>
 /// The one table of programs that read code from an argument. Checks of runbooks, the filling of inputs and the analysis of commands read it; a

@@ -1,6 +1,6 @@
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Commands.Proof;
+namespace Cavra.Actors.CommandAnalysis.Proof;
 
 /// <summary>How the credentials that a step declares appear to its command.</summary>
 /// <param name="Files">Their paths. A step on inventory hosts has none.</param>

@@ -1,6 +1,6 @@
-using Cavra.Actors.Commands.Reading;
+using Cavra.Actors.CommandAnalysis.Reading;
 
-namespace Cavra.Actors.Commands.Proof;
+namespace Cavra.Actors.CommandAnalysis.Proof;
 
 /// <summary>The calls of one program or subcommand that are proven to only read.</summary>
 /// <param name="Syntax">Its options and operands.</param>

@@ -1,8 +1,8 @@
 using System.Collections.Frozen;
-using Cavra.Actors.Commands.Proof.Rules;
-using Cavra.Actors.Commands.Reading;
+using Cavra.Actors.CommandAnalysis.Proof.Rules;
+using Cavra.Actors.CommandAnalysis.Reading;
 
-namespace Cavra.Actors.Commands.Proof;
+namespace Cavra.Actors.CommandAnalysis.Proof;
 
 /// <summary>
 /// The programs that a read-only step may start. A call must fit both its rule here and its row in <see cref="ReadingCommands"/>, which defines

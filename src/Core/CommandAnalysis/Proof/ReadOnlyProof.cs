@@ -1,6 +1,6 @@
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Commands.Proof;
+namespace Cavra.Actors.CommandAnalysis.Proof;
 
 /// <summary>The result of a proof.</summary>
 /// <param name="Obstacle">Why the command is not proven to only read, as a clause for messages. Null if it is proven.</param>

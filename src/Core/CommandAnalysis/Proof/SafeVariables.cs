@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 
-namespace Cavra.Actors.Commands.Proof;
+namespace Cavra.Actors.CommandAnalysis.Proof;
 
 /// <summary>The variables that a read-only step may set. Any other variable could change what the shell or a program does.</summary>
 internal static class SafeVariables

@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 
-namespace Cavra.Actors.Commands.Proof;
+namespace Cavra.Actors.CommandAnalysis.Proof;
 
 /// <summary>The shell builtins that a read-only script may use, and their arguments. The parser handles export, read and unset.</summary>
 internal static class ShellBuiltins

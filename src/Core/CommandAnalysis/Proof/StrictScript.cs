@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands.Proof;
+namespace Cavra.Actors.CommandAnalysis.Proof;
 
 /// <summary>The kinds of piece that a shell word consists of.</summary>
 internal enum PieceKind

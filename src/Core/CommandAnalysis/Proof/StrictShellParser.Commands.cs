@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands.Proof;
+namespace Cavra.Actors.CommandAnalysis.Proof;
 
 /// <summary>This part parses simple commands, assignments and redirections.</summary>
 internal sealed partial class StrictShellParser

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands.Proof;
+namespace Cavra.Actors.CommandAnalysis.Proof;
 
 /// <summary>This part parses words, quoting and expansions.</summary>
 internal sealed partial class StrictShellParser

@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace Cavra.Actors.Commands.Proof;
+namespace Cavra.Actors.CommandAnalysis.Proof;
 
 /// <summary>
 /// Parses the subset of shell syntax that dash and bash interpret in the same way, plus a few bash constructs in bash scripts. It throws

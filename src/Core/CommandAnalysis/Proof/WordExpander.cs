@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands.Proof;
+namespace Cavra.Actors.CommandAnalysis.Proof;
 
 /// <summary>
 /// Computes every form that the words of a script can expand to. A variable may hold any value that the script assigns to it anywhere, and any

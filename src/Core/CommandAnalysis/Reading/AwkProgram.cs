@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 
-namespace Cavra.Actors.Commands.Reading;
+namespace Cavra.Actors.CommandAnalysis.Reading;
 
 /// <summary>
 /// Classifies awk programs. The read-only subset has patterns, expressions, control statements, built-in text and math functions, and printing to

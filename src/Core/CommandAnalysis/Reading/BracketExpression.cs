@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands.Reading;
+namespace Cavra.Actors.CommandAnalysis.Reading;
 
 /// <summary>
 /// Skips <c>[...]</c> in a pattern, and refuses those whose end awk and sed programs do not agree about. A delimiter inside may stand: a program that

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands.Reading;
+namespace Cavra.Actors.CommandAnalysis.Reading;
 
 /// <summary>What an awk or sed program does, from the least to the most severe.</summary>
 internal enum CodeEffect

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands.Reading;
+namespace Cavra.Actors.CommandAnalysis.Reading;
 
 /// <summary>Requests of curl to http and https, with the answer on the output.</summary>
 internal static class CurlRequest

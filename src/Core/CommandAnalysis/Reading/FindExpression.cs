@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
+using Cavra.Actors.CommandAnalysis.Proof;
 
-namespace Cavra.Actors.Commands.Reading;
+namespace Cavra.Actors.CommandAnalysis.Reading;
 
 /// <summary>
 /// Expressions of find that only look. Those that remove, write a list (<c>-fprint</c>) or start a program (<c>-exec</c>) are not named here.
@@ -28,7 +29,7 @@ internal static class FindExpression
             var word = arguments[i];
             if (!word.Dynamic && WithValue.Contains(word.Text))
                 i++;
-            else if (Proof.ProgramRule.MayBeOption(word) && (word.Dynamic || !WithoutValue.Contains(word.Text)))
+            else if (ProgramRule.MayBeOption(word) && (word.Dynamic || !WithoutValue.Contains(word.Text)))
                 return false;
         }
 

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands.Reading;
+namespace Cavra.Actors.CommandAnalysis.Reading;
 
 /// <summary>How arguments fit the row of a program.</summary>
 internal enum ReadingFit

@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
-using Cavra.Actors.Commands.Reading.Rows;
+using Cavra.Actors.CommandAnalysis.Reading.Rows;
 
-namespace Cavra.Actors.Commands.Reading;
+namespace Cavra.Actors.CommandAnalysis.Reading;
 
 /// <summary>
 /// Programs that read, and how they are called when they do nothing else. An entry of the allow-list with <c>reads: true</c> lets them do just that.

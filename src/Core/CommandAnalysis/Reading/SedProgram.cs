@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands.Reading;
+namespace Cavra.Actors.CommandAnalysis.Reading;
 
 /// <summary>
 /// Parses sed programs command by command, as GNU sed does. The read-only subset has every command except <c>e</c>, <c>w</c> and <c>W</c>, and

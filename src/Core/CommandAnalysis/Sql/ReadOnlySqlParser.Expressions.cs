@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 
-namespace Cavra.Actors.Commands.Sql;
+namespace Cavra.Actors.CommandAnalysis.Sql;
 
 /// <summary>The grammar of expressions. Operator precedence does not affect whether an expression writes, so it is ignored.</summary>
 internal sealed partial class ReadOnlySqlParser

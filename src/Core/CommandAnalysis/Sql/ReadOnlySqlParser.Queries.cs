@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 
-namespace Cavra.Actors.Commands.Sql;
+namespace Cavra.Actors.CommandAnalysis.Sql;
 
 /// <summary>The grammar of queries and their FROM clauses.</summary>
 internal sealed partial class ReadOnlySqlParser

@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
-using static Cavra.Actors.Commands.Sql.SqlVocabulary;
+using static Cavra.Actors.CommandAnalysis.Sql.SqlVocabulary;
 
-namespace Cavra.Actors.Commands.Sql;
+namespace Cavra.Actors.CommandAnalysis.Sql;
 
 /// <summary>
 /// Recognizes the subset of each dialect that cannot change anything. The grammar is an allow-list: it has no rule for INTO, locking clauses,

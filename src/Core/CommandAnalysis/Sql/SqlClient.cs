@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Commands.Reading;
+using Cavra.Actors.CommandAnalysis.Reading;
 
-namespace Cavra.Actors.Commands.Sql;
+namespace Cavra.Actors.CommandAnalysis.Sql;
 
 /// <summary>A database client whose calls can be proven read-only: its harmless options, and where it takes SQL.</summary>
 internal sealed partial class SqlClient

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Cavra.Actors.Commands.Sql;
+namespace Cavra.Actors.CommandAnalysis.Sql;
 
 /// <summary>The psql meta-commands and sqlite3 dot-commands that only show information or change the output format.</summary>
 internal static partial class SqlClientCommands

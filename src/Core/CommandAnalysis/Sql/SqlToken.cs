@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands.Sql;
+namespace Cavra.Actors.CommandAnalysis.Sql;
 
 /// <summary>The SQL dialects that policy can tokenize.</summary>
 internal enum SqlDialect

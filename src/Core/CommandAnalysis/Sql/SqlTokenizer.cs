@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace Cavra.Actors.Commands.Sql;
+namespace Cavra.Actors.CommandAnalysis.Sql;
 
 /// <summary>
 /// Splits SQL into tokens as the dialect's server does with default settings. It accepts any text, and reports whether the result is reliable.

@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 
-namespace Cavra.Actors.Commands.Sql;
+namespace Cavra.Actors.CommandAnalysis.Sql;
 
 /// <summary>The words and operators that read-only SQL may use in one dialect.</summary>
 /// <param name="Reserved">Keywords that are never taken for an identifier.</param>

@@ -1,8 +1,9 @@
-using Cavra.Actors.Hosts;
+using Cavra.Actors.Accounts;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Accounts;
+namespace Cavra.Actors.Domain.Accounts;
 
 /// <summary>What an account's fields may hold, and what an account may do.</summary>
 public static class AccountRules

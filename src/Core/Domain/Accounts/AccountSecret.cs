@@ -1,7 +1,7 @@
 using System.Numerics;
 using System.Security.Cryptography;
 
-namespace Cavra.Actors.Accounts;
+namespace Cavra.Actors.Domain.Accounts;
 
 /// <summary>
 /// The text of an account's token: <c>cavra_</c>, 43 characters that stand for 256 random bits, and 6 that stand for the CRC-32 of all before them.

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Approvals;
+using Cavra.Actors.Approvals;
+
+namespace Cavra.Actors.Domain.Approvals;
 
 /// <summary>What may happen to an approval task. Time comes with the command.</summary>
 internal abstract record ApprovalCommand(DateTimeOffset Now)

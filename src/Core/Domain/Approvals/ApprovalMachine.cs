@@ -1,7 +1,9 @@
+using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Approvals;
+namespace Cavra.Actors.Domain.Approvals;
 
 /// <summary>What a command led to: events, nothing (a repeat), or a refusal, which may carry the expiry that time alone caused.</summary>
 internal readonly record struct ApprovalDecision(ImmutableArray<ApprovalEvent> Events, Refusal? Refusal = null);

@@ -1,10 +1,11 @@
+using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
-using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Approvals;
+namespace Cavra.Actors.Domain.Approvals;
 
 /// <summary>What an approval's change leaves in the audit log and in the outbox.</summary>
 internal static class ApprovalProjection

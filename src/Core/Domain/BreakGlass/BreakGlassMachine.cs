@@ -1,7 +1,8 @@
+using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.BreakGlass;
+namespace Cavra.Actors.Domain.BreakGlass;
 
 /// <summary>What may happen to a tenant's break-glasses. Time and ids come with the command.</summary>
 internal abstract record BreakGlassCommand(string Id, DateTimeOffset Now)

@@ -1,8 +1,9 @@
 using System.Buffers;
-using Cavra.Actors.Journal;
+using Cavra.Actors.BreakGlass;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.BreakGlass;
+namespace Cavra.Actors.Domain.BreakGlass;
 
 /// <summary>What a change leaves in the audit log and in the outbox.</summary>
 internal static class BreakGlassNotices

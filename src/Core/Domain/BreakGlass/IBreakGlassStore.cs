@@ -1,8 +1,10 @@
+using Cavra.Actors.BreakGlass;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 
-namespace Cavra.Actors.BreakGlass;
+namespace Cavra.Actors.Domain.BreakGlass;
 
 /// <summary>Break-glasses as rows with a version; the version is the fence.</summary>
 public interface IBreakGlassStore

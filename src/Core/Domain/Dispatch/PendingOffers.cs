@@ -1,8 +1,9 @@
+using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.Dispatch;
+namespace Cavra.Actors.Domain.Dispatch;
 
 /// <summary>A place that was reserved for a session.</summary>
 internal sealed record Offer(SessionNeeds Needs, WorkerId Worker, TransportChannel Transport, long Reservation, DateTimeOffset Until)

@@ -1,6 +1,7 @@
+using Cavra.Actors.Dispatch;
 using Cavra.Actors.Identity;
 
-namespace Cavra.Actors.Dispatch;
+namespace Cavra.Actors.Domain.Dispatch;
 
 /// <summary>A session that wants a worker, with the name of its kind: sessions of one kind fit the same workers.</summary>
 internal sealed class SessionNeeds(DispatchRequest request)

@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Cavra.Actors.Identity;
 
-namespace Cavra.Actors.Dispatch;
+namespace Cavra.Actors.Domain.Dispatch;
 
 /// <summary>Waiting sessions in order of age, and within that by kind, so that a kind which nobody fits is skipped as a whole.</summary>
 internal sealed class SessionQueue

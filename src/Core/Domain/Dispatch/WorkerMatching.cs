@@ -1,7 +1,8 @@
+using Cavra.Actors.Dispatch;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.Dispatch;
+namespace Cavra.Actors.Domain.Dispatch;
 
 /// <summary>A rule that a worker does not meet, in plain words.</summary>
 internal readonly record struct UnmetRule(string Rule, string Detail);

@@ -1,7 +1,8 @@
+using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.Dispatch;
+namespace Cavra.Actors.Domain.Dispatch;
 
 /// <summary>
 /// The workers that a dispatcher knows, and which of them fit which kind of session. Sessions that need the same share one answer until a worker

@@ -1,7 +1,7 @@
 using Cavra.Actors.Identity;
 using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.Dispatch;
+namespace Cavra.Actors.Domain.Dispatch;
 
 /// <summary>A worker as one dispatcher sees it. The load is the last that was heard plus what is being reserved.</summary>
 internal sealed class WorkerSlot(WorkerView view)

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Hooks;
+using Cavra.Actors.Hooks;
+
+namespace Cavra.Actors.Domain.Hooks;
 
 /// <summary>The alerts of a hook that wait for their turn, and the ends of alerts that had no run.</summary>
 internal sealed class AlertQueue

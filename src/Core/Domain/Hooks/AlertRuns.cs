@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Hooks;
+using Cavra.Actors.Hooks;
+
+namespace Cavra.Actors.Domain.Hooks;
 
 /// <summary>The runs of a delivery's alerts, and how many more may start.</summary>
 internal sealed class AlertRuns

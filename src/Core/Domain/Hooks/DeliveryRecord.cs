@@ -1,6 +1,7 @@
+using Cavra.Actors.Hooks;
 using Cavra.Actors.Identity;
 
-namespace Cavra.Actors.Hooks;
+namespace Cavra.Actors.Domain.Hooks;
 
 /// <summary>Gathers what the alerts of a delivery led to. Its size is bounded, however many alerts there are.</summary>
 internal sealed class DeliveryRecord

@@ -1,6 +1,6 @@
 using Cavra.Actors.Identity;
 
-namespace Cavra.Actors.Journal;
+namespace Cavra.Actors.Domain.Journal;
 
 /// <summary>The outbox, for its sender; unscoped by tenant.</summary>
 public interface INotificationStore

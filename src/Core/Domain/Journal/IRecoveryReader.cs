@@ -1,8 +1,11 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Journal;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.Journal;
+namespace Cavra.Actors.Domain.Journal;
 
 /// <summary>What must be woken after a start; unscoped by tenant, for grains only.</summary>
 public interface IRecoveryReader
@@ -25,7 +28,7 @@ public interface IApprovalStore
     /// <summary>
     /// Writes the task if the stored version is <c>task.Version - 1</c> (0: none). Audit and outbox rows go in the same transaction.
     /// </summary>
-    ValueTask<AppendOutcome> Save(Approval task, IReadOnlyList<Queries.AuditEntry> audit, IReadOnlyList<OutboxRow> outbox);
+    ValueTask<AppendOutcome> Save(Approval task, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox);
 }
 
 /// <summary>Registered workers as rows with a version.</summary>
@@ -41,7 +44,7 @@ public interface IWorkerStore
     Task<IReadOnlyList<OpenAssignment>> OpenAssignments(WorkerId id);
 
     /// <summary>Writes the worker if the stored version is <c>record.Version - 1</c> (0: none), with audit rows.</summary>
-    ValueTask<AppendOutcome> Save(WorkerRecord record, IReadOnlyList<Queries.AuditEntry> audit);
+    ValueTask<AppendOutcome> Save(WorkerRecord record, IReadOnlyList<AuditEntry> audit);
 }
 
 /// <summary>What is durable of a worker: registration and administrative state; heartbeats are not.</summary>
@@ -82,33 +85,33 @@ public sealed record OpenAssignment(AssignmentId AssignmentId, SessionId Session
 public interface IRunbookStore
 {
     /// <summary>Newest version of each of a tenant's runbooks.</summary>
-    Task<IReadOnlyList<Runbooks.RunbookDocument>> Newest(TenantId tenant);
+    Task<IReadOnlyList<RunbookDocument>> Newest(TenantId tenant);
 
     /// <summary>One version; the newest when null.</summary>
-    Task<Runbooks.RunbookDocument?> Load(TenantId tenant, string runbookId, int? version);
+    Task<RunbookDocument?> Load(TenantId tenant, string runbookId, int? version);
 
     /// <summary>
     /// Adds a version, with its audit row; <see cref="AppendOutcome.Conflict"/> when it exists, or when the proposal that it accepts is no longer
     /// open.
     /// </summary>
     ValueTask<AppendOutcome> Add(
-        TenantId tenant, Runbooks.RunbookDocument document, Queries.AuditEntry audit, Runbooks.ProposalAcceptance? accepts = null);
+        TenantId tenant, RunbookDocument document, AuditEntry audit, ProposalAcceptance? accepts = null);
 
     /// <summary>
     /// Adds versions, retires and restores runbooks, with their audit rows: all of it, or nothing. Conflict when another version of one was added.
     /// </summary>
     ValueTask<AppendOutcome> Take(
-        TenantId tenant, IReadOnlyList<Runbooks.RunbookDocument> added, ImmutableArray<string> gone, Runbooks.RunbookRetirement retirement,
-        ImmutableArray<string> back, IReadOnlyList<Queries.AuditEntry> audit);
+        TenantId tenant, IReadOnlyList<RunbookDocument> added, ImmutableArray<string> gone, RunbookRetirement retirement,
+        ImmutableArray<string> back, IReadOnlyList<AuditEntry> audit);
 
     /// <summary>Those that were retired, by id.</summary>
-    Task<IReadOnlyDictionary<string, Runbooks.RunbookRetirement>> Retired(TenantId tenant);
+    Task<IReadOnlyDictionary<string, RunbookRetirement>> Retired(TenantId tenant);
 
     /// <summary>Retires a runbook, or restores it when <paramref name="retirement"/> is null. Conflict when there is none.</summary>
-    ValueTask<AppendOutcome> Retire(TenantId tenant, string runbookId, Runbooks.RunbookRetirement? retirement, Queries.AuditEntry audit);
+    ValueTask<AppendOutcome> Retire(TenantId tenant, string runbookId, RunbookRetirement? retirement, AuditEntry audit);
 
     /// <summary>Removes a runbook with all its versions. Conflict when it ever ran.</summary>
-    ValueTask<AppendOutcome> Remove(TenantId tenant, string runbookId, Queries.AuditEntry audit);
+    ValueTask<AppendOutcome> Remove(TenantId tenant, string runbookId, AuditEntry audit);
 
     /// <summary>Schedules and hooks that name a runbook.</summary>
     Task<IReadOnlyList<string>> UsedBy(TenantId tenant, string runbookId);
@@ -121,7 +124,7 @@ public interface IFeatureFlagStore
     Task<IReadOnlyList<FeatureFlagRow>> All();
 
     /// <summary>Writes one setting with its audit row.</summary>
-    ValueTask<AppendOutcome> Save(FeatureFlagRow row, Queries.AuditEntry audit);
+    ValueTask<AppendOutcome> Save(FeatureFlagRow row, AuditEntry audit);
 }
 
 /// <summary>One setting of a flag.</summary>

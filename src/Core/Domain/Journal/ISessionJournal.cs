@@ -1,8 +1,9 @@
 using Cavra.Actors.Identity;
+using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Journal;
+namespace Cavra.Actors.Domain.Journal;
 
 /// <summary>
 /// Where sessions' events go. An append is the commit point: events, read rows, audit and outbox in one transaction, shared with whatever other

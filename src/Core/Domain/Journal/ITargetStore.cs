@@ -2,7 +2,7 @@ using Cavra.Actors.Dispatch;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Targets;
 
-namespace Cavra.Actors.Journal;
+namespace Cavra.Actors.Domain.Journal;
 
 /// <summary>Locks on targets and counted actions, as rows.</summary>
 public interface ITargetStore : ITargetActions

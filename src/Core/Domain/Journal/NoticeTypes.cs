@@ -1,6 +1,6 @@
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Journal;
+namespace Cavra.Actors.Domain.Journal;
 
 /// <summary>What connectors may be told.</summary>
 public static class NoticeTypes

@@ -1,6 +1,6 @@
 using Cavra.Actors.Runbooks.Schema;
 
-namespace Cavra.Actors.OnCall;
+namespace Cavra.Actors.Domain.OnCall;
 
 /// <summary>Reads the fields of one JSON object in the on-call file, and records problems with their place and value.</summary>
 internal sealed class OnCallFields(JsonElement item, string place, List<string> errors, List<string> warnings)

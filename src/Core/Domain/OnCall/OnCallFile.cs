@@ -1,4 +1,4 @@
-namespace Cavra.Actors.OnCall;
+namespace Cavra.Actors.Domain.OnCall;
 
 /// <summary>The result of reading the on-call file (docs/guides/on-call.md). It can be used only if there are no errors.</summary>
 /// <param name="Schedules">The schedules; empty if there are errors.</param>

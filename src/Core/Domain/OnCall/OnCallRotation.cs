@@ -1,6 +1,6 @@
-using Cavra.Actors.Schedules;
+using Cavra.Actors.Runbooks.Model;
 
-namespace Cavra.Actors.OnCall;
+namespace Cavra.Actors.Domain.OnCall;
 
 /// <summary>People who take turns by the clocks of their zone: a handover at nine stays at nine when the clocks change.</summary>
 /// <param name="People">In their order.</param>

@@ -1,6 +1,6 @@
-using Cavra.Actors.Schedules;
+using Cavra.Actors.Runbooks.Model;
 
-namespace Cavra.Actors.OnCall;
+namespace Cavra.Actors.Domain.OnCall;
 
 /// <summary>Validates one schedule of the on-call file.</summary>
 internal static class OnCallScheduleReader

@@ -1,6 +1,6 @@
-using Cavra.Actors.Schedules;
+using Cavra.Actors.Runbooks.Model;
 
-namespace Cavra.Actors.OnCall;
+namespace Cavra.Actors.Domain.OnCall;
 
 /// <summary>A person's time on call.</summary>
 /// <param name="Person">The subject, as tokens name it.</param>

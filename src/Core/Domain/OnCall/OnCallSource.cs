@@ -1,4 +1,4 @@
-namespace Cavra.Actors.OnCall;
+namespace Cavra.Actors.Domain.OnCall;
 
 /// <summary>A validated schedule of the on-call file: a rotation, a list of shifts, or a PagerDuty schedule.</summary>
 /// <param name="Name">The name that quorums use.</param>

@@ -1,7 +1,8 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Schedules;
 using Cronos;
 
-namespace Cavra.Actors.Schedules;
+namespace Cavra.Actors.Domain.Schedules;
 
 /// <summary>
 /// The dates of a cron line, read as crontab reads it: when both the day of month and the day of week are restricted, a day that fits either of them

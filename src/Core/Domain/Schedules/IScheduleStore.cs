@@ -1,8 +1,10 @@
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Schedules;
 
-namespace Cavra.Actors.Schedules;
+namespace Cavra.Actors.Domain.Schedules;
 
 /// <summary>Schedules for their grains; the row's version is the fence.</summary>
 public interface IScheduleStore

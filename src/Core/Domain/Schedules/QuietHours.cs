@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Schedules;
+using Cavra.Actors.Runbooks.Model;
+
+namespace Cavra.Actors.Domain.Schedules;
 
 /// <summary>
 /// When a schedule starts nothing. Judged by the clocks of its time zone: an instant is quiet when they show a quiet time, also when they show

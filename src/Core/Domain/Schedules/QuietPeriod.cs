@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Schedules;
+namespace Cavra.Actors.Domain.Schedules;
 
 /// <summary>
 /// A part of the quiet hours: days and times of day, one of them at least. <c>sat-sun</c>, <c>mon,wed 22:00-06:00</c>, <c>12:00-13:00</c>,

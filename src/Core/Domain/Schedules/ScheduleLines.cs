@@ -1,12 +1,13 @@
 using System.Text.Json.Nodes;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Schedules;
+namespace Cavra.Actors.Domain.Schedules;
 
 /// <summary>How a schedule asks for a run, and what it leaves in history, audit log and outbox.</summary>
 public static class ScheduleLines

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Schedules;
+using Cavra.Actors.Schedules;
+
+namespace Cavra.Actors.Domain.Schedules;
 
 /// <summary>What a schedule has to do when it looks at the clock.</summary>
 /// <param name="Due">The date whose run is to start now; null for none.</param>

@@ -1,7 +1,8 @@
 using Cavra.Actors.Identity;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Schedules;
 
-namespace Cavra.Actors.Schedules;
+namespace Cavra.Actors.Domain.Schedules;
 
 /// <summary>What a schedule's fields may hold; whatever is wrong is said by field.</summary>
 public static class ScheduleRules

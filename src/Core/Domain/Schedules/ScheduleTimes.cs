@@ -1,8 +1,10 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Schedules;
 
-namespace Cavra.Actors.Schedules;
+namespace Cavra.Actors.Domain.Schedules;
 
 /// <summary>
 /// The dates of a schedule, calculated without a clock: preview, lists and the schedule itself come to the same. A <i>date</i> is what the rule

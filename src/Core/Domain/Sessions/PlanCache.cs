@@ -1,7 +1,8 @@
-using Cavra.Actors.Plans;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Domain.Sessions;
 
 /// <summary>
 /// Compiled plans, so that thousands of sessions a second from one runbook share one plan. At most 1,024; when full it starts anew, which costs a

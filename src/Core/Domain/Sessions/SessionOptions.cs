@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Sessions;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions;
 
 /// <summary>
 /// The limits of time and number that a session keeps; the host binds them from its settings. Deadlines already given out stay as they are.

@@ -1,8 +1,9 @@
-using Cavra.Actors.Journal;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
+using Cavra.Actors.Sources;
 
-namespace Cavra.Actors.Sources;
+namespace Cavra.Actors.Domain.Sources;
 
 /// <summary>Sources, stored. Calls throw <see cref="StoreUnavailableException"/> when the database is away.</summary>
 public interface ISourceStore : IRegistryStore<RunbookSource>

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Cavra.Actors.Sources;
+namespace Cavra.Actors.Domain.Sources;
 
 /// <summary>Where a git repository is.</summary>
 /// <param name="IsSsh">Whether it is reached by SSH; else by HTTPS.</param>

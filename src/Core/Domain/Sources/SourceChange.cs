@@ -1,7 +1,8 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Sources;
 
-namespace Cavra.Actors.Sources;
+namespace Cavra.Actors.Domain.Sources;
 
 /// <summary>
 /// An audit entry that created, changed or removed a source. The audit log is append-only and every release writes it, so it also shows who

@@ -1,10 +1,11 @@
 using System.Text.Json.Nodes;
-using Cavra.Actors.Journal;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sources;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Sources;
+namespace Cavra.Actors.Domain.Sources;
 
 /// <summary>What a look at a repository changes, and who hears of it.</summary>
 /// <param name="State">How far it was followed now.</param>

@@ -1,6 +1,7 @@
 using Cavra.Actors.Identity;
+using Cavra.Actors.Targets;
 
-namespace Cavra.Actors.Targets;
+namespace Cavra.Actors.Domain.Targets;
 
 /// <summary>
 /// Sessions that wait for targets, oldest first. One whose targets an older one waits for too comes after it, also while they are free.

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Workers;
+using Cavra.Actors.Workers;
+
+namespace Cavra.Actors.Domain.Workers;
 
 /// <summary>Whether two registrations say the same, so that reconnecting workers cost no write.</summary>
 internal static class RegistrationComparison

@@ -1,7 +1,8 @@
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.Workers;
+namespace Cavra.Actors.Domain.Workers;
 
 /// <summary>What may happen to a worker. Time comes with the command.</summary>
 internal abstract record WorkerCommand(DateTimeOffset Now)

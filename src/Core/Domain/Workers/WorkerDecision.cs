@@ -1,6 +1,6 @@
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Workers;
+namespace Cavra.Actors.Domain.Workers;
 
 /// <summary>What a command led to: events, nothing (a repeat), or a refusal. A refusal may still carry events that time alone caused.</summary>
 internal readonly record struct WorkerDecision(ImmutableArray<WorkerEvent> Events, Refusal? Refusal)

@@ -1,7 +1,8 @@
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.Workers;
+namespace Cavra.Actors.Domain.Workers;
 
 /// <summary>What happened to a worker.</summary>
 internal abstract record WorkerEvent

@@ -1,4 +1,7 @@
-namespace Cavra.Actors.Workers;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Policy.Workers;
+
+namespace Cavra.Actors.Domain.Workers;
 
 /// <summary>How events change a worker. Total: an event that no longer fits changes nothing it should not.</summary>
 internal static partial class WorkerMachine
@@ -108,7 +111,7 @@ internal static partial class WorkerMachine
             : status;
     }
 
-    private static WorkerStatus WaitingChanged(WorkerStatus status, Identity.AssignmentId assignment, bool waiting, bool hasFiles = false) =>
+    private static WorkerStatus WaitingChanged(WorkerStatus status, AssignmentId assignment, bool waiting, bool hasFiles = false) =>
         status.Held.TryGetValue(assignment, out var place) && place.Waiting != waiting
             ? status with
             {

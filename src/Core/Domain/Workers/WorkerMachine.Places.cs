@@ -1,4 +1,8 @@
-namespace Cavra.Actors.Workers;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers;
+
+namespace Cavra.Actors.Domain.Workers;
 
 /// <summary>Places: who may hold one, and how it ends.</summary>
 internal static partial class WorkerMachine
@@ -107,7 +111,7 @@ internal static partial class WorkerMachine
     }
 
     /// <summary>A session holds one place at a worker: a new fence ends the one before.</summary>
-    private static SlotReservation? Earlier(WorkerStatus status, Identity.SessionId session)
+    private static SlotReservation? Earlier(WorkerStatus status, SessionId session)
     {
         foreach (var place in status.Held.Values)
         {
@@ -159,7 +163,7 @@ internal static partial class WorkerMachine
         status is { Registered: true, Silent: false } ? status.SignOfLifeAt + timing.OfflineAfter : null;
 
     private static DateTimeOffset? WatchedChannelDue(WorkerStatus status, WorkerTiming timing) =>
-        status.Channel is { Transport: not Sessions.TransportChannel.InProcess } channel ? channel.AliveAt + timing.ChannelSilence : null;
+        status.Channel is { Transport: not TransportChannel.InProcess } channel ? channel.AliveAt + timing.ChannelSilence : null;
 
     private static DateTimeOffset? Sooner(DateTimeOffset? a, DateTimeOffset? b) => a is null || b < a ? b ?? a : a;
 }

@@ -1,6 +1,7 @@
 using Cavra.Actors.Wire;
+using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.Workers;
+namespace Cavra.Actors.Domain.Workers;
 
 /// <summary>
 /// The worker's rules. Pure: no clock, no I/O. The table of tests/Grains.Tests/Snapshots/worker-states.md is made by walking it.

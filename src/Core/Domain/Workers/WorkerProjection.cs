@@ -1,7 +1,9 @@
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Journal;
+using Cavra.Actors.Policy.Workers;
+using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.Workers;
+namespace Cavra.Actors.Domain.Workers;
 
 /// <summary>A worker as people see it, as the store keeps it, and back.</summary>
 internal static class WorkerProjection

@@ -1,7 +1,8 @@
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.Workers;
+namespace Cavra.Actors.Domain.Workers;
 
 /// <summary>All that is known of a worker. Immutable; <see cref="WorkerMachine"/> alone makes the next one.</summary>
 internal sealed record WorkerStatus

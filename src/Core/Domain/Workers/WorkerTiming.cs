@@ -1,6 +1,6 @@
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.Workers;
+namespace Cavra.Actors.Domain.Workers;
 
 /// <summary>The durations by which workers are judged; all by the host's clock.</summary>
 public sealed record WorkerTiming

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Cli.Runbooks.Import.Ansible;
+using Cavra.Actors.Runbooks.Rollouts;
+
+namespace Cavra.Actors.Importers.Ansible;
 
 /// <summary>
 /// Makes a draft of a list of ad-hoc commands, one a line, as people keep them: <c>ansible web -m service -a "name=nginx state=restarted"</c>.
@@ -57,7 +59,7 @@ internal static class AdHocCommands
         var pattern = options.TryGetValue("-l", out var limit) ? $"{patterns[0]}:&{limit}" : patterns[0];
         var hosts = AnsibleHosts.Read(pattern, line, variables, draft);
         var account = options.ContainsKey("-b") ? options.GetValueOrDefault("--become-user") ?? "root" : null;
-        var atOnce = options.TryGetValue("-f", out var forks) && Rollouts.Share.TryParse(forks, out _) ? new DraftRollout(forks) : null;
+        var atOnce = options.TryGetValue("-f", out var forks) && Share.TryParse(forks, out _) ? new DraftRollout(forks) : null;
         var scope = new PlayScope(hosts, AnsiblePlaybook.GoingOn(hosts, atOnce), account);
         var module = options.GetValueOrDefault("-m") ?? "command";
         var arguments = options.GetValueOrDefault("-a") ?? "";

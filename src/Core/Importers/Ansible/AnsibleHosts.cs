@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Ansible;
+namespace Cavra.Actors.Importers.Ansible;
 
 /// <summary>
 /// Ansible's host patterns as our selectors. The inventory's groups are the label <c>group</c>. The file does not say which words are hosts: those

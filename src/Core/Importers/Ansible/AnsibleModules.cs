@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Cli.Runbooks.Import.Ansible;
+namespace Cavra.Actors.Importers.Ansible;
 
 /// <summary>Modules for which a plain command says the same, as scripts in which Ansible's templates still stand.</summary>
 internal static class AnsibleModules

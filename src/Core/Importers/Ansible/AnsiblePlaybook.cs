@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Cli.Runbooks.Import.Ansible;
+using Cavra.Actors.Runbooks.Rollouts;
+
+namespace Cavra.Actors.Importers.Ansible;
 
 /// <summary>Makes a draft of a playbook: the tasks of all plays, one after the other.</summary>
 internal static class AnsiblePlaybook
@@ -161,5 +163,5 @@ internal static class AnsiblePlaybook
         return rollout == new DraftRollout() ? null : rollout;
     }
 
-    private static bool IsShare(string? text) => text is not null && Rollouts.Share.TryParse(text, out _);
+    private static bool IsShare(string? text) => text is not null && Share.TryParse(text, out _);
 }

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Cli.Runbooks.Import.Ansible;
+namespace Cavra.Actors.Importers.Ansible;
 
 /// <summary>Tags decide which tasks run. Without a word from the operator all do, but those with the tag never.</summary>
 internal static class AnsibleTags

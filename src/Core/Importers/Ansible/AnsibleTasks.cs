@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Cli.Runbooks.Import.Ansible;
+namespace Cavra.Actors.Importers.Ansible;
 
 /// <summary>What the tasks of a play or block have in common: where and as whom they run, their tags, whether a failure stops the next one.</summary>
 internal sealed record PlayScope(string? Hosts, DraftRollout? Rollout, string? Account)

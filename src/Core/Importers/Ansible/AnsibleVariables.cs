@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Hosts.Import;
+using Cavra.Actors.Importers.Inventories;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Ansible;
+namespace Cavra.Actors.Importers.Ansible;
 
 /// <summary>Variables of a playbook: inputs with a default, and credentials for secrets.</summary>
 internal sealed partial class AnsibleVariables(RunbookDraft draft)

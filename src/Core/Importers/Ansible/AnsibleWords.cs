@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Ansible;
+namespace Cavra.Actors.Importers.Ansible;
 
 /// <summary>Words of a command line in which templates such as <c>{{ x }}</c> may stand.</summary>
 internal static partial class AnsibleWords

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Ansible;
+namespace Cavra.Actors.Importers.Ansible;
 
 /// <summary>What a module is told. Each argument is taken once; what is left over was not understood, and then the step is not taken.</summary>
 internal sealed partial class ModuleArguments

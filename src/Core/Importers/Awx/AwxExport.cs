@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Awx;
+namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>What <c>awx export</c> writes: all objects of an installation, or some of them.</summary>
 internal sealed partial class AwxExport

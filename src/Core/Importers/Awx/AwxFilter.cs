@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Awx;
+namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>The filter of a smart inventory as a selector, where both mean the same hosts.</summary>
 internal static partial class AwxFilter

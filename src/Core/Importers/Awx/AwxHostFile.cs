@@ -1,6 +1,6 @@
 using System.Text.Encodings.Web;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Awx;
+namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>An inventory as a file that <c>cavra host import</c> reads: the tree of groups that Ansible has, as JSON.</summary>
 internal sealed class AwxHostFile

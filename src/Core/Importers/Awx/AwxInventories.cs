@@ -1,6 +1,6 @@
-using Cavra.Actors.Cli.Runbooks.Import.Ansible;
+using Cavra.Actors.Importers.Ansible;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Awx;
+namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>All inventories of an export, and where a template acts.</summary>
 internal sealed class AwxInventories

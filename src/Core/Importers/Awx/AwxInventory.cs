@@ -1,6 +1,6 @@
 using Cavra.Actors.Hosts;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Awx;
+namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>An inventory of the export: its hosts with their own variables, and its groups.</summary>
 internal sealed class AwxInventory

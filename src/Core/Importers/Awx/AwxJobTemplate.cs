@@ -1,6 +1,6 @@
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Awx;
+namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>A job template as a runbook with one step: its playbook.</summary>
 internal static class AwxJobTemplate

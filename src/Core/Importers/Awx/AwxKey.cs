@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Cli.Runbooks.Import.Awx;
+namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>By what objects of an export name each other. Two organizations may have objects of one name.</summary>
 /// <param name="Type">Such as <c>job_template</c>; empty where the file does not say it.</param>

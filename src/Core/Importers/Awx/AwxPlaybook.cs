@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.StepConnectors.Ansible;
+using Cavra.Actors.Runbooks.StepConnectors.Ansible;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Awx;
+namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>The command of a playbook's step while it is made: options, variables and secrets.</summary>
 internal sealed partial class AwxPlaybook(RunbookDraft draft)

@@ -1,6 +1,6 @@
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Awx;
+namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>
 /// Projects: the repositories in which playbooks lie. An export does not have their files, so each becomes a folder that a person puts beside the

@@ -1,6 +1,6 @@
-using Cavra.Actors.Cli.Runbooks.Import.Rundeck;
+using Cavra.Actors.Importers.Rundeck;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Awx;
+namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>Names the fields of a template that have no counterpart, by name alone: one of them is a key by which hosts start jobs.</summary>
 internal static class AwxRest

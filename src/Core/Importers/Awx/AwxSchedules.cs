@@ -1,7 +1,7 @@
-using Cavra.Actors.Cli.Runbooks.Import.Rundeck;
+using Cavra.Actors.Importers.Rundeck;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Awx;
+namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>Schedules as the commands that add them. One that cannot be said exactly is named, never guessed.</summary>
 internal sealed class AwxSchedules(DateTimeOffset now, AwxInventories inventories)

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Hosts.Import;
+using Cavra.Actors.Importers.Inventories;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Awx;
+namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>
 /// An export may hold secrets: AWX hides those of credentials and of some questions, but not what people wrote into variables, addresses and

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Cli.Runbooks.Import.Awx;
+namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>The questions that AWX asks before a job starts: inputs, and credentials for the hidden ones.</summary>
 internal static class AwxSurvey

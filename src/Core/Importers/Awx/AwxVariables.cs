@@ -1,7 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.RegularExpressions;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Awx;
+namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>Variables as AWX keeps them: a text that is YAML or JSON, in which a number is no text.</summary>
 internal static partial class AwxVariables

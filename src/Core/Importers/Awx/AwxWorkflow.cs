@@ -1,6 +1,6 @@
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Awx;
+namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>A workflow whose nodes follow each other as a runbook that uses those of its templates. Branches are left to a person.</summary>
 internal static class AwxWorkflow

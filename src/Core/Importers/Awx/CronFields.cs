@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Cli.Runbooks.Import.Awx;
+namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>The fields of a cron line for the parts of an RRULE. Whatever it has no field for makes the line none, never a near one.</summary>
 internal sealed class CronFields

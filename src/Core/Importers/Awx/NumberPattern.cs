@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Cli.Runbooks.Import.Awx;
+namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>
 /// A pattern for the numbers between two bounds, as inputs have no bounds. Numbers that JSON does not take, such as 007, do not fit.

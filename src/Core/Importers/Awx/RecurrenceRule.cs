@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Schedules;
+using Cavra.Actors.Runbooks.Model;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Awx;
+namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>When a schedule of AWX starts something: one RRULE of iCalendar with its DTSTART, as a cron line that has the same dates.</summary>
 /// <param name="Cron">The line.</param>

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Hosts.Import;
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>
 /// What Ansible reads as true or false. Labels are texts, and every text that is not empty counts as true in a play: so each has one word here, which

@@ -1,4 +1,7 @@
-namespace Cavra.Actors.Hosts.Import;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Runbooks.Hosts;
+
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>Hosts, groups and variables of an Ansible inventory, whatever form they were written in.</summary>
 internal sealed class AnsibleGroups(HostFileBuilder found)

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Hosts.Import;
+using Cavra.Actors.Runbooks.Hosts;
+
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>A host from Ansible's variables: those that say how to reach it are honoured, the others become labels.</summary>
 internal static class AnsibleHost

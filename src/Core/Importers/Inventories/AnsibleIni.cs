@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Hosts.Import;
+using Cavra.Actors.Runbooks.Hosts;
+
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>Reads Ansible's INI inventories: hosts with variables, <c>[group]</c>, <c>[group:vars]</c>, <c>[group:children]</c>.</summary>
 internal static class AnsibleIni

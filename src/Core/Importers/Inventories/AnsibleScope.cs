@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Hosts.Import;
+using Cavra.Actors.Runbooks.Hosts;
+
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>What hosts that are in the same groups have in common. It is worked out once: inventories have few such sets and many hosts.</summary>
 internal sealed class AnsibleScope

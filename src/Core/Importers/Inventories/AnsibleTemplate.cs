@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Cavra.Actors.Hosts.Import;
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>Fills in the templates that are only names, such as <c>{{ inventory_hostname }}.example.com</c>. All others stay with Ansible.</summary>
 /// <param name="name">The host's name.</param>

@@ -1,6 +1,7 @@
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Reading;
 
-namespace Cavra.Actors.Hosts.Import;
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>Reads Ansible's inventories that are trees: YAML files, and the JSON of <c>ansible-inventory --list</c> and of scripts.</summary>
 internal static class AnsibleTree

@@ -1,7 +1,8 @@
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Reading;
 using CsvHelper;
 
-namespace Cavra.Actors.Hosts.Import;
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>Reads a table: column names in the first line; comma, semicolon, tab or bar between the fields.</summary>
 internal static class CsvHosts

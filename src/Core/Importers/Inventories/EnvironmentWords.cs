@@ -1,6 +1,7 @@
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Hosts.Import;
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>What the words of a file mean as environments: the usual ones, and those that the import is told, such as <c>qa=staging</c>.</summary>
 public sealed class EnvironmentWords

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Hosts.Import;
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>Decodes a file as editors and spreadsheets save it: UTF-8 or UTF-16, with or without a byte-order mark.</summary>
 internal static class FileText

@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace Cavra.Actors.Hosts.Import;
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>A jump host as ssh takes it: <c>[ssh://][user@]host[:port]</c>.</summary>
 internal sealed record Hop(string Host, string? User, int? Port)

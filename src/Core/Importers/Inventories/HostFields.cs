@@ -1,6 +1,7 @@
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Reading;
 
-namespace Cavra.Actors.Hosts.Import;
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>Which fields of a table or a list of objects mean what. Every other field is a label.</summary>
 internal sealed class HostFields

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Hosts.Import;
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>Forms of a file that lists hosts. The reader tells INI, YAML and JSON apart by their content.</summary>
 [JsonConverter(typeof(KebabCaseEnumConverter<HostFileFormat>))]

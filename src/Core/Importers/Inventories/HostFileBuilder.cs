@@ -1,7 +1,9 @@
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Hosts.Import;
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>Gathers what a reader finds: hosts, problems, and what was left out.</summary>
 /// <param name="environments">What the file's own words for environments mean.</param>

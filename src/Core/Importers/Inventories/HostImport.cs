@@ -1,6 +1,8 @@
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Hosts.Import;
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>
 /// Compares a file with the inventory. The file decides on address, port, user, environment and labels; host keys, credentials and jump hosts that it

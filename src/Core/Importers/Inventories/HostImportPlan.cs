@@ -1,6 +1,7 @@
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Hosts.Import;
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>How a file's hosts come into the inventory.</summary>
 /// <param name="Source">The source's name. Hosts that it no longer lists are marked as missing.</param>

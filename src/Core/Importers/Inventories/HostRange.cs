@@ -1,4 +1,7 @@
-namespace Cavra.Actors.Hosts.Import;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Runbooks.Hosts;
+
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>Ansible's ranges in host names: <c>web[01:20]</c>, <c>db-[a:f]</c>, with a step <c>n[0:10:2]</c>.</summary>
 internal static class HostRange

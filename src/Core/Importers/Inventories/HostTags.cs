@@ -1,6 +1,6 @@
 using Cavra.Actors.Runbooks.Reading;
 
-namespace Cavra.Actors.Hosts.Import;
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>Tags and labels as other tools write them: a mapping, a list, or text. Those without a value are groups of the host.</summary>
 internal static class HostTags

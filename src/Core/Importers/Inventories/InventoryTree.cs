@@ -1,9 +1,10 @@
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Reading;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 using Mark = Cavra.Actors.Runbooks.Reading.Mark;
 
-namespace Cavra.Actors.Hosts.Import;
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>Reads YAML and JSON into raw nodes, as large as inventories are. An alias counts as a copy, so that a bomb meets the limit.</summary>
 internal sealed class InventoryTree

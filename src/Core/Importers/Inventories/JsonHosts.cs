@@ -1,6 +1,6 @@
 using Cavra.Actors.Runbooks.Reading;
 
-namespace Cavra.Actors.Hosts.Import;
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>Reads a list of objects, each a host; also inside <c>hosts</c> or <c>items</c>, as the API's own list has it.</summary>
 internal static class JsonHosts

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Hosts.Import;
+using Cavra.Actors.Runbooks.Hosts;
+
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>
 /// Which variables are the better labels where a host has more than it may have labels: those that several hosts share and others do not. What all

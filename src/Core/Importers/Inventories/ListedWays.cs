@@ -1,6 +1,7 @@
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Hosts.Import;
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>
 /// Gives each host of a file the name of its jump host. That is a host of the file if one has the address, port and account that ssh takes, else one

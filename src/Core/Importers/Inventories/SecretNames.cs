@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Hosts.Import;
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>Inventories often hold passwords beside addresses. A label is shown to everybody who may read runs, so none becomes one.</summary>
 public static class SecretNames

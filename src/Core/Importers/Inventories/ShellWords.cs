@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Hosts.Import;
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>Whose words a line has.</summary>
 internal enum ShellDialect

@@ -1,6 +1,7 @@
 using System.IO.Enumeration;
+using Cavra.Actors.Runbooks.Hosts;
 
-namespace Cavra.Actors.Hosts.Import;
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>The blocks of a client configuration of OpenSSH, and what they say of a host: of each option the first value that fits.</summary>
 internal sealed class SshBlocks

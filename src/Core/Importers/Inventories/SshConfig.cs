@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Hosts.Import;
+using Cavra.Actors.Runbooks.Hosts;
+
+namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>
 /// Reads a client configuration of OpenSSH. Each name after <c>Host</c> that is no pattern is a host, unless it is another name of a machine.

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Rundeck;
+namespace Cavra.Actors.Importers.Rundeck;
 
 /// <summary>Makes a draft of a Rundeck job.</summary>
 internal static partial class RundeckJob

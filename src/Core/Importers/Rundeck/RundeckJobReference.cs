@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Rundeck;
+namespace Cavra.Actors.Importers.Rundeck;
 
 /// <summary>A step that runs another job: it becomes the use of the runbook that the import makes of that job.</summary>
 internal static partial class RundeckJobReference

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Cli.Runbooks.Import.Rundeck;
+namespace Cavra.Actors.Importers.Rundeck;
 
 /// <summary>Where a job runs: its node filters as our selector, its dispatch options as rollout.</summary>
 internal static class RundeckNodes

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Rundeck;
+namespace Cavra.Actors.Importers.Rundeck;
 
 /// <summary>
 /// Rundeck's node filters as one selector. All attributes of a filter must fit, and one of the values of each; an exclude filter takes away the nodes

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Rundeck;
+namespace Cavra.Actors.Importers.Rundeck;
 
 /// <summary>The steps of a job, in order.</summary>
 internal static partial class RundeckSteps

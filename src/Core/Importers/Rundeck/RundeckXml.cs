@@ -1,7 +1,7 @@
 using System.Xml;
 using System.Xml.Linq;
 
-namespace Cavra.Actors.Cli.Runbooks.Import.Rundeck;
+namespace Cavra.Actors.Importers.Rundeck;
 
 /// <summary>Reads the XML form of Rundeck's jobs into the shape of the YAML form, so that one reader serves both.</summary>
 internal static class RundeckXml

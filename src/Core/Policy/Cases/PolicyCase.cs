@@ -1,13 +1,14 @@
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Plans;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Requirements;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
 
-namespace Cavra.Actors.Policy;
+namespace Cavra.Actors.Policy.Cases;
 
 /// <summary>One row of a table of cases: a command, who asks for it where and when, and what policy must say.</summary>
 public sealed class PolicyCase
@@ -132,8 +133,8 @@ public sealed record CaseAnswer(PolicyDecision Decision, string? Quorum)
     /// <summary>The verdict in the word that tables of cases use.</summary>
     public string Verdict => Decision.Verdict switch
     {
-        Policy.Verdict.Allow => "allow",
-        Policy.Verdict.Deny => "deny",
+        Cavra.Actors.Policy.Verdict.Allow => "allow",
+        Cavra.Actors.Policy.Verdict.Deny => "deny",
         _ => Decision.TwoKey ? "keys" : "approval",
     };
 }

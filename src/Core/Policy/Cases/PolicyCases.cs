@@ -1,9 +1,10 @@
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Policy;
+namespace Cavra.Actors.Policy.Cases;
 
 /// <summary>Tables of cases, such as <c>policies/cases.yaml</c>: what policy must say of commands and changes.</summary>
 public static class PolicyCases

@@ -1,7 +1,8 @@
-using Cavra.Actors.Expressions;
 using Cavra.Actors.OnCall;
-using Cavra.Actors.Plans;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Requirements;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 

@@ -1,5 +1,5 @@
-using Cavra.Actors.Expressions;
 using Cavra.Actors.Policy.Requirements;
+using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Policy.Emergencies;

@@ -1,6 +1,7 @@
-using Cavra.Actors.Expressions;
-using Cavra.Actors.Plans;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Requirements;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Emergencies;

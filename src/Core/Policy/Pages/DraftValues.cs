@@ -1,8 +1,10 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Inputs;
-using Cavra.Actors.Inputs.Places;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Inputs.Places;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Pages;
 
-namespace Cavra.Actors.Runbooks.Pages;
+namespace Cavra.Actors.Policy.Pages;
 
 /// <summary>
 /// Which words of a night's commands are values of that night: what the alert brought, what an earlier command printed before anybody had typed it,

@@ -1,9 +1,9 @@
 using System.Collections.Frozen;
-using Cavra.Actors.Commands;
-using Cavra.Actors.Commands.Reading;
-using Cavra.Actors.Policy;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Reading;
+using Cavra.Actors.Policy.Rules;
 
-namespace Cavra.Actors.Runbooks.Pages;
+namespace Cavra.Actors.Policy.Pages;
 
 /// <summary>Programs by which a line of a page is known as a command and no output.</summary>
 internal static class KnownPrograms

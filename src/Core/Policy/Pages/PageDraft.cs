@@ -1,7 +1,9 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 
-namespace Cavra.Actors.Runbooks.Pages;
+namespace Cavra.Actors.Policy.Pages;
 
 /// <summary>A command of an investigation, as it was typed.</summary>
 /// <param name="Text">The command; null for a stored runbook.</param>

@@ -1,9 +1,12 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Runbooks.Reading;
 using Markdig.Syntax;
 
-namespace Cavra.Actors.Runbooks.Pages;
+namespace Cavra.Actors.Policy.Pages;
 
 /// <summary>
 /// What a page has for people who work with it: commands, with what must be known first, and what they do by hand. It asks rather than guesses:

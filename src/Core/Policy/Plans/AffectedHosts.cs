@@ -1,6 +1,6 @@
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Plans;
+namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>The inventory hosts that steps can affect. Requirements and emergency rules see these.</summary>
 internal static class AffectedHosts

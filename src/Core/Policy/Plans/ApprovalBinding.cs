@@ -1,6 +1,7 @@
 using Cavra.Actors.Identity;
+using Cavra.Actors.Runbooks.Digests;
 
-namespace Cavra.Actors.Plans;
+namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>
 /// Binds a decision to one use: tenant, session, worker, step, attempt, what runs and under which policy. The same token on another step, session,

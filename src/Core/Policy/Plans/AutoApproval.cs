@@ -1,9 +1,9 @@
-using Cavra.Actors.Policy;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Plans;
+namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>
 /// A gate may open by itself when the stored runbook's confidence reaches the threshold, blast radius is at most medium and the environment is

@@ -1,13 +1,14 @@
-using Cavra.Actors.Approvals;
-using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Requirements;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Approvals;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepData;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Plans;
+namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>Where a session waits for people.</summary>
 /// <param name="steps">The steps that may run.</param>

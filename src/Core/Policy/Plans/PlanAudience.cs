@@ -1,11 +1,11 @@
-using Cavra.Actors.Approvals;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Subjects;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Plans;
+namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>The part of a plan that depends on people: whether its gates can be decided at all, and by whom.</summary>
 public static class PlanAudience

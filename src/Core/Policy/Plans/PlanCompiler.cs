@@ -1,15 +1,16 @@
 using System.Security.Cryptography;
-using Cavra.Actors.Expressions;
-using Cavra.Actors.Inputs;
-using Cavra.Actors.Policy;
-using Cavra.Actors.Rollouts;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Expressions;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Rollouts;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
-using Cavra.Actors.StepData;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Plans;
+namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>
 /// Makes the plan of a session from a runbook: steps numbered across phases, inputs in place, every step judged, gates, digests. Pure; the result may

@@ -2,7 +2,7 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Plans;
+namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>The facts that are recorded with a run.</summary>
 public static class PlanFacts

@@ -1,8 +1,8 @@
-using Cavra.Actors.Expressions;
 using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Requirements;
+using Cavra.Actors.Runbooks.Expressions;
 
-namespace Cavra.Actors.Plans;
+namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>Applies the policy's requirements and emergency rules to a plan.</summary>
 public static class PlanRequirements

@@ -1,8 +1,9 @@
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Plans;
+namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>
 /// Steps as people decide them. What is done for a thousand hosts, some after the others, is a thousand steps of the plan and one to read: the

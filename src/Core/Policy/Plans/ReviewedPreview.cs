@@ -1,8 +1,8 @@
-using Cavra.Actors.Policy;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Plans;
+namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>
 /// In prod a preview asks nobody when its runbook came by a signed commit: whoever signed has seen what it runs. That lifts what the built-in rules

@@ -1,13 +1,15 @@
-using Cavra.Actors.Approvals;
-using Cavra.Actors.Inputs;
-using Cavra.Actors.Policy;
-using Cavra.Actors.Rollouts;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Approvals;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Rollouts;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
-using Cavra.Actors.StepData;
 
-namespace Cavra.Actors.Plans;
+namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>
 /// Makes one planned step: inputs in place, decision, failure behaviour. Gates and digests come after, because they need all steps.

@@ -1,7 +1,7 @@
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Plans;
+namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>Defaults and limits of validation modes.</summary>
 public static class ValidationModes

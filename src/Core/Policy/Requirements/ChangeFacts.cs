@@ -1,7 +1,9 @@
 using System.Collections.Frozen;
-using Cavra.Actors.Expressions;
 using Cavra.Actors.OnCall;
-using Cavra.Actors.Plans;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Expressions;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
@@ -78,7 +80,7 @@ internal sealed class ChangeFacts(SessionPlan plan, ChangeRequest change, IReadO
             {
                 ["number"] = (long)step.Number,
                 ["id"] = step.StepId ?? "",
-                ["connector"] = step.Connector ?? StepConnectors.StepConnectorTable.Default,
+                ["connector"] = step.Connector ?? StepConnectorTable.Default,
                 ["reads"] = reads,
                 ["changes"] = !reads,
                 ["as"] = step.Become ?? "",

@@ -2,7 +2,7 @@ using Cavra.Actors.ChangeRecords;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.OnCall;
-using Cavra.Actors.Plans;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Requirements;

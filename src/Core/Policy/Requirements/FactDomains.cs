@@ -1,7 +1,8 @@
 using System.Collections.Frozen;
-using Cavra.Actors.Expressions;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Expressions;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Requirements;

@@ -1,5 +1,6 @@
-using Cavra.Actors.Expressions;
 using Cavra.Actors.Policy.Emergencies;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Requirements;

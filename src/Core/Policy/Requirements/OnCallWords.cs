@@ -1,6 +1,6 @@
-using Cavra.Actors.Approvals;
 using Cavra.Actors.OnCall;
-using Cavra.Actors.Schedules;
+using Cavra.Actors.Runbooks.Approvals;
+using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Policy.Requirements;
 

@@ -1,4 +1,4 @@
-using Cavra.Actors.Approvals;
+using Cavra.Actors.Runbooks.Approvals;
 
 namespace Cavra.Actors.Policy.Requirements;
 

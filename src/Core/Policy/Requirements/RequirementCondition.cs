@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Expressions;
+using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Runbooks.Schema;
 
 namespace Cavra.Actors.Policy.Requirements;

@@ -1,6 +1,7 @@
 using Cavra.Actors.ChangeRecords;
-using Cavra.Actors.Expressions;
-using Cavra.Actors.Schedules;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Expressions;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Requirements;

@@ -1,4 +1,4 @@
-using Cavra.Actors.Approvals;
+using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Requirements;

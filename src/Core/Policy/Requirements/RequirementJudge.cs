@@ -1,4 +1,5 @@
-using Cavra.Actors.Expressions;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 

@@ -1,7 +1,7 @@
-using Cavra.Actors.Approvals;
-using Cavra.Actors.Expressions;
+using Cavra.Actors.Runbooks.Approvals;
+using Cavra.Actors.Runbooks.Expressions;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
-using Cavra.Actors.Schedules;
 
 namespace Cavra.Actors.Policy.Requirements;
 

@@ -1,8 +1,8 @@
 using System.Collections.Frozen;
-using Cavra.Actors.Sandbox;
+using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Policy;
+namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>One row.</summary>
 public sealed record ProfileRules

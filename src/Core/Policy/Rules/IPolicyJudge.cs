@@ -1,6 +1,6 @@
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Policy;
+namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>
 /// A second judge beside the built-in evaluator. It may only add: of both decisions the stricter one counts, and no answer is a denial.

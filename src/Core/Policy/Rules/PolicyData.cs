@@ -1,7 +1,6 @@
 using System.Collections.Frozen;
 using System.Reflection;
 using System.Security.Cryptography;
-using Cavra.Actors.Commands;
 using Cavra.Actors.Policy.Emergencies;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Runbooks;
@@ -9,7 +8,7 @@ using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Policy;
+namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>What a rule does to the steps that it matches.</summary>
 internal enum RuleEffect

@@ -4,7 +4,7 @@ using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Policy;
+namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>Makes policy data from checked raw nodes.</summary>
 internal static class PolicyDataBinder

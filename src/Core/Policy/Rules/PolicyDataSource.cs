@@ -3,7 +3,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Reading;
 
-namespace Cavra.Actors.Policy;
+namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>Policy data that cannot be used; hosts refuse to start with it.</summary>
 public sealed class PolicyDataException(string path, IReadOnlyList<RunbookProblem> problems)

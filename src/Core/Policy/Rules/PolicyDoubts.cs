@@ -1,9 +1,9 @@
-using Cavra.Actors.Approvals;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Policy.Requirements;
+using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Subjects;
 
-namespace Cavra.Actors.Policy;
+namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>Finds in policy data what can be used and is probably not meant.</summary>
 public static class PolicyDoubts

@@ -1,12 +1,12 @@
-using Cavra.Actors.Commands;
-using Cavra.Actors.Commands.Proof;
-using Cavra.Actors.Commands.Reading;
-using Cavra.Actors.Sandbox;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.CommandAnalysis.Reading;
+using Cavra.Actors.Policy.Sandbox;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Policy;
+namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>What is asked of policy: one command in one profile.</summary>
 public sealed record PolicyQuestion

@@ -1,7 +1,7 @@
-using Cavra.Actors.Commands;
+using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Policy;
+namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>
 /// A question as the <c>input</c> document of an OPA. It holds the command and what <see cref="CommandAnalyzer"/> found in it, so that no policy has

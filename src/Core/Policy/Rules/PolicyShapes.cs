@@ -1,9 +1,9 @@
-using Cavra.Actors.Approvals;
-using Cavra.Actors.Commands;
-using Cavra.Actors.Expressions;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.Approvals;
+using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Runbooks.Schema;
 
-namespace Cavra.Actors.Policy;
+namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>Every field of <c>policies/data.yaml</c>.</summary>
 internal static class PolicyShapes

@@ -1,6 +1,6 @@
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Policy;
+namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>Which of two decisions asks for more. A later decision, under newer data or by another judge, may only ask for more.</summary>
 public static class PolicyStrictness

@@ -1,9 +1,9 @@
 using System.Collections.Frozen;
-using Cavra.Actors.Commands;
-using Cavra.Actors.Commands.Proof;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Policy;
+namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>Whether a step only reads, as far as policy can prove it from the command. What it cannot prove counts as a change.</summary>
 public static class ReadingProof

@@ -1,6 +1,6 @@
-using Cavra.Actors.Commands;
+using Cavra.Actors.CommandAnalysis;
 
-namespace Cavra.Actors.Policy;
+namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>Whether rules and allow-list entries fit a found command. What may be an option when it runs counts as one.</summary>
 internal static class RuleMatching

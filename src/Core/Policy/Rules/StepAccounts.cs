@@ -1,6 +1,6 @@
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Policy;
+namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>Finds the accounts that a step can act as, for conditions on <c>step.as</c>.</summary>
 internal static class StepAccounts

@@ -1,8 +1,8 @@
-using Cavra.Actors.Commands;
-using Cavra.Actors.Commands.Proof;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Proof;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Policy;
+namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>
 /// Finds commands that an allow-list entry with <c>reads: true</c> admits as they are written, but that are not proven to only read. They stay

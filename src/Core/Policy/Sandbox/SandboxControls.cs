@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Sandbox;
+namespace Cavra.Actors.Policy.Sandbox;
 
 /// <summary>
 /// The controls that a sandbox is made of, by the names of the preview (<c>controls</c>), of pre-flight checks (<c>sandbox.NAME</c>) and of refusals.

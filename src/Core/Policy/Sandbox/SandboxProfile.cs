@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 
-namespace Cavra.Actors.Sandbox;
+namespace Cavra.Actors.Policy.Sandbox;
 
 /// <summary>Which system calls a step may make.</summary>
 public enum SeccompKind

@@ -1,7 +1,8 @@
 using Cavra.Actors.Policy.Requirements;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 
-namespace Cavra.Actors.Policy;
+namespace Cavra.Actors.Policy.Trials;
 
 /// <summary>Which facts the requirements of policy data read: runs that agree in these, and in their plan, are judged alike.</summary>
 internal sealed class FactsRead

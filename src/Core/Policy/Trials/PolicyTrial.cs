@@ -1,8 +1,9 @@
-using Cavra.Actors.Expressions;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Policy;
+namespace Cavra.Actors.Policy.Trials;
 
 /// <summary>
 /// Judges past runs by the policy data in force and by others, with today's code: a comparison with what was decided then would show every change

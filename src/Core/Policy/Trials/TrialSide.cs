@@ -1,10 +1,11 @@
-using Cavra.Actors.Expressions;
 using Cavra.Actors.Policy.Requirements;
+using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Policy;
+namespace Cavra.Actors.Policy.Trials;
 
 /// <summary>
 /// One policy file of a trial. It judges each plan once, and a plan's runs once for each set of facts that its requirements read: thousands of runs

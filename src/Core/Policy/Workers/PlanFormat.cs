@@ -1,10 +1,11 @@
 using System.Security.Cryptography;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Plans;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Runbooks.Digests;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.Workers;
+namespace Cavra.Actors.Policy.Workers;
 
 /// <summary>
 /// Names how this build computes what a worker checks before it runs a step. Builds that compute it differently refuse each other's steps, so a

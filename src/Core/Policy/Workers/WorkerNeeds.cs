@@ -1,10 +1,9 @@
-using Cavra.Actors.Plans;
-using Cavra.Actors.Policy;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
 
-namespace Cavra.Actors.Workers;
+namespace Cavra.Actors.Policy.Workers;
 
 /// <summary>What a worker must offer for a runbook, and how one comes to offer it.</summary>
 public static class WorkerNeeds

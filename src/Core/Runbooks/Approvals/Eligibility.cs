@@ -1,7 +1,8 @@
+using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Subjects;
 
-namespace Cavra.Actors.Approvals;
+namespace Cavra.Actors.Runbooks.Approvals;
 
 /// <summary>Who may decide an approval. The task judges votes by these rules, and the inbox says by them whose vote would count.</summary>
 public static class Eligibility

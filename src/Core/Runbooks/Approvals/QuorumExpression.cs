@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace Cavra.Actors.Approvals;
+namespace Cavra.Actors.Runbooks.Approvals;
 
 /// <summary>
 /// Who must agree, for example <c>2 of approver</c>, <c>1 of sre and 1 of dba</c>, <c>2 of approver or (1 of sre and 1 of dba)</c>. <c>and</c> binds

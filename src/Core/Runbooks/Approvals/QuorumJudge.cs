@@ -1,6 +1,6 @@
 using Cavra.Actors.Subjects;
 
-namespace Cavra.Actors.Approvals;
+namespace Cavra.Actors.Runbooks.Approvals;
 
 /// <summary>
 /// Judges quorums: against votes, and against the directory before anyone has voted. One person fills one place, whatever roles they hold and through

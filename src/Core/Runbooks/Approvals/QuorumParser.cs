@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Cavra.Actors.OnCall;
 
-namespace Cavra.Actors.Approvals;
+namespace Cavra.Actors.Runbooks.Approvals;
 
 /// <summary>Reads quorum expressions into alternatives of clauses.</summary>
 internal sealed class QuorumParser

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 
-namespace Cavra.Actors.Plans;
+namespace Cavra.Actors.Runbooks.Digests;
 
 /// <summary>
 /// Feeds values into SHA-256 so that no two different sequences give the same bytes: each value has a kind and, where it varies, a length in front.

@@ -1,10 +1,10 @@
-using Cavra.Actors.Inputs;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
 
-namespace Cavra.Actors.Plans;
+namespace Cavra.Actors.Runbooks.Digests;
 
 /// <summary>What the table of a step's fields (<c>StepFields</c>) says of plans.</summary>
 public static class PlannedFields

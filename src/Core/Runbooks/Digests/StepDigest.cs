@@ -1,7 +1,7 @@
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
 
-namespace Cavra.Actors.Plans;
+namespace Cavra.Actors.Runbooks.Digests;
 
 /// <summary>Where a step comes from; part of its digest.</summary>
 /// <param name="RunbookId">The runbook.</param>

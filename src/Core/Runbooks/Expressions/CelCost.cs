@@ -2,7 +2,7 @@ using System.Collections;
 using Antlr4.Runtime.Tree;
 using static Cel.Internal.CelParser;
 
-namespace Cavra.Actors.Expressions;
+namespace Cavra.Actors.Runbooks.Expressions;
 
 /// <summary>The cost of evaluating one part of an expression once: its tokens, and the sizes of the values that it reads.</summary>
 internal sealed class CelCost

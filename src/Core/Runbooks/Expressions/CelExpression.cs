@@ -3,7 +3,7 @@ using Antlr4.Runtime;
 using Antlr4.Runtime.Tree;
 using Cel;
 
-namespace Cavra.Actors.Expressions;
+namespace Cavra.Actors.Runbooks.Expressions;
 
 /// <summary>A condition in the Common Expression Language: total, without side effects, and without a clock of its own.</summary>
 internal sealed partial class CelExpression

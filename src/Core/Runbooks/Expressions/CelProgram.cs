@@ -4,7 +4,7 @@ using Antlr4.Runtime.Tree;
 using Cel;
 using static Cel.Internal.CelParser;
 
-namespace Cavra.Actors.Expressions;
+namespace Cavra.Actors.Runbooks.Expressions;
 
 /// <summary>A compiled expression that charges an <see cref="EvaluationBudget"/> and reuses results within it.</summary>
 /// <remarks>

@@ -4,7 +4,7 @@ using Antlr4.Runtime.Tree;
 using Cel;
 using static Cel.Internal.CelParser;
 
-namespace Cavra.Actors.Expressions;
+namespace Cavra.Actors.Runbooks.Expressions;
 
 /// <summary>The CEL environment, and queries over its parse trees.</summary>
 internal static class CelSyntax

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Expressions;
+namespace Cavra.Actors.Runbooks.Expressions;
 
 /// <summary>
 /// The cost that the conditions of one request may use together. Cost is counted in operations, not time, so a request has the same outcome on every

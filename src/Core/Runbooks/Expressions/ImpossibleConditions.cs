@@ -2,7 +2,7 @@ using Antlr4.Runtime;
 using Antlr4.Runtime.Tree;
 using static Cel.Internal.CelParser;
 
-namespace Cavra.Actors.Expressions;
+namespace Cavra.Actors.Runbooks.Expressions;
 
 /// <summary>
 /// Finds the parts of a condition that can never be true: a comparison with a value that the name cannot have, and comparisons of one name that

@@ -1,7 +1,7 @@
 using Antlr4.Runtime.Tree;
 using static Cel.Internal.CelParser;
 
-namespace Cavra.Actors.Expressions;
+namespace Cavra.Actors.Runbooks.Expressions;
 
 /// <summary>A part of a condition that compares one name with literals, such as <c>now.hour >= 15</c>. The name is always on the left.</summary>
 /// <param name="Name">The dotted path.</param>

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Schema;
 
-namespace Cavra.Actors.Expressions;
+namespace Cavra.Actors.Runbooks.Expressions;
 
 /// <summary>The values that a name in a condition can have.</summary>
 internal sealed partial class ValueDomain

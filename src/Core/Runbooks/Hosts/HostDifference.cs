@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts;
+
+namespace Cavra.Actors.Runbooks.Hosts;
 
 /// <summary>Compares two versions of a host by what people set; records alone compare their collections by reference.</summary>
 public static class HostDifference

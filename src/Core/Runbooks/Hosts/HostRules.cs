@@ -1,8 +1,10 @@
 using System.Net;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Credentials;
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Commands;
 
-namespace Cavra.Actors.Hosts;
+namespace Cavra.Actors.Runbooks.Hosts;
 
 /// <summary>What a host's fields may hold. Address and user reach the command line of <c>ssh</c>, so neither can begin with a dash.</summary>
 public static class HostRules
@@ -45,11 +47,11 @@ public static class HostRules
             yield return ("user", $"must be an account name: letters, digits, . _ - + @, a domain as in {DomainAccount}; at most {MaxUser} characters");
         if (host.JumpHost is { } jump && !InventoryHost.IsName(jump)) yield return ("jump_host", "must be the name of a host of the inventory");
         if (host.JumpHost == host.Name) yield return ("jump_host", "must be another host");
-        if (host.KeyCredential is { } key && !Credentials.Credential.IsId(key)) yield return ("key_credential", "must be the id of a credential");
+        if (host.KeyCredential is { } key && !Credential.IsId(key)) yield return ("key_credential", "must be the id of a credential");
         if (host is { LoginFrom: not null, Certificate: false }) yield return ("login_from", "needs certificate: true");
         if (host.LoginFrom is { } from && (from.Length > MaxLoginFrom || !from.Split(',').All(IsNetwork)))
             yield return ("login_from", "must be IP addresses or networks with commas between them, such as 192.0.2.7,198.51.100.0/24");
-        if (host.BecomeCredential is { } password && !Credentials.Credential.IsId(password))
+        if (host.BecomeCredential is { } password && !Credential.IsId(password))
             yield return ("become_credential", "must be the id of a credential");
         else if (host is { BecomeCredential: not null, BecomeMethod: BecomeMethod.Doas })
             yield return ("become_credential", "must be absent with doas, which takes passwords from a terminal only: use nopass in its doas.conf");

@@ -1,6 +1,7 @@
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Hosts;
+namespace Cavra.Actors.Runbooks.Hosts;
 
 /// <summary>The hosts that a selector names, ordered by name; or why there are none.</summary>
 /// <param name="Hosts">The hosts; empty with a problem.</param>

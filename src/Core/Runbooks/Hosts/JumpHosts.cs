@@ -1,6 +1,7 @@
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Hosts;
+namespace Cavra.Actors.Runbooks.Hosts;
 
 /// <summary>Checks the way to a host through its jump hosts.</summary>
 public static class JumpHosts

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Hosts;
+using Cavra.Actors.Hosts;
+
+namespace Cavra.Actors.Runbooks.Hosts;
 
 /// <summary>One condition on a label: <c>role=web</c>, <c>site=fra|ams</c>, <c>role!=db</c>. The key <c>name</c> means the host's name.</summary>
 /// <param name="Key">The label's key.</param>

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Hosts;
+namespace Cavra.Actors.Runbooks.Hosts;
 
 /// <summary>Orders names as people do: <c>web-2</c> before <c>web-10</c>. No two different names are equal.</summary>
 public sealed class NaturalOrder : IComparer<string>

@@ -1,8 +1,9 @@
+using Cavra.Actors.Hosts;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Hosts;
+namespace Cavra.Actors.Runbooks.Hosts;
 
 /// <summary>The hosts that a run of one environment may select, and what to say when a selector fits none of them.</summary>
 internal sealed class SelectorScope(IReadOnlyDictionary<string, InventoryHost> inventory, TargetEnvironment environment)

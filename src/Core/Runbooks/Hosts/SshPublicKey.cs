@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Cavra.Actors.Hosts;
+namespace Cavra.Actors.Runbooks.Hosts;
 
 /// <summary>A host's public key, taken apart (RFC 4253, section 6.6; RFC 5656; RFC 8709).</summary>
 public static class SshPublicKey

@@ -1,6 +1,4 @@
-using Cavra.Actors.Runbooks;
-
-namespace Cavra.Actors.Inputs;
+namespace Cavra.Actors.Runbooks.Inputs;
 
 /// <summary>
 /// Works out the arguments of a runbook, which are what it gives to the inputs of runbooks that it uses. They are values like any other: checked

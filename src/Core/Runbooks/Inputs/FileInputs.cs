@@ -1,7 +1,6 @@
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Inputs;
+namespace Cavra.Actors.Runbooks.Inputs;
 
 /// <summary>Inputs of type <c>file</c>. Their value names a stored file: <c>{"name": "nginx.conf", "sha256": "..."}</c>.</summary>
 public static class FileInputs

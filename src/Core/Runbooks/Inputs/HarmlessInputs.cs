@@ -1,7 +1,6 @@
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Inputs;
+namespace Cavra.Actors.Runbooks.Inputs;
 
 /// <summary>
 /// Inputs whose declaration allows no value that could become code anywhere: numbers, choices and patterns of letters, digits and a few signs. They

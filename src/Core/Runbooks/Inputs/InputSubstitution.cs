@@ -1,7 +1,7 @@
-using Cavra.Actors.Inputs.Places;
+using Cavra.Actors.Runbooks.Inputs.Places;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Inputs;
+namespace Cavra.Actors.Runbooks.Inputs;
 
 /// <summary>
 /// Puts input values in place of templates. Each value is one argument, and a list as many as it has items; a script keeps its text (see

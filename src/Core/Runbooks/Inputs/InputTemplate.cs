@@ -1,6 +1,6 @@
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 
-namespace Cavra.Actors.Inputs;
+namespace Cavra.Actors.Runbooks.Inputs;
 
 /// <summary>A piece of a text that may hold <c>{{inputs.name}}</c>, <c>{{values.name}}</c> or <c>{{steps.id.name}}</c>.</summary>
 internal abstract record TemplatePart(int Index)

@@ -1,11 +1,10 @@
 using System.Collections.Frozen;
 using System.Text.RegularExpressions;
-using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepData;
 
-namespace Cavra.Actors.Inputs;
+namespace Cavra.Actors.Runbooks.Inputs;
 
 /// <summary>The checked inputs of a session: every declared input with its text, or every problem found.</summary>
 /// <param name="Values">Text per declared input; an optional one without value is empty text.</param>

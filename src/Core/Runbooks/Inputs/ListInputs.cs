@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Inputs;
+namespace Cavra.Actors.Runbooks.Inputs;
 
 /// <summary>
 /// Inputs of type <c>list</c>. Where one stands alone, each of its items is an argument of its own. Among a session's values the list has its JSON

@@ -1,8 +1,8 @@
-using Cavra.Actors.Commands;
-using Cavra.Actors.Inputs.Places;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.Inputs.Places;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Inputs;
+namespace Cavra.Actors.Runbooks.Inputs;
 
 /// <summary>
 /// How inputs reach a script of a <c>shell: true</c> step. Values are never spliced into the text: a prologue in front of the script sets one

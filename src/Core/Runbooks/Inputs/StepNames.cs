@@ -1,7 +1,7 @@
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepData;
 
-namespace Cavra.Actors.Inputs;
+namespace Cavra.Actors.Runbooks.Inputs;
 
 /// <summary>
 /// Puts inputs in place in the names of steps, for people: the plan has the names that lists, approvals and events show. What earlier steps find is

@@ -1,12 +1,12 @@
 using System.Collections.Frozen;
 using System.Text.RegularExpressions;
-using Cavra.Actors.Commands;
-using Cavra.Actors.Commands.Code;
-using Cavra.Actors.Commands.Reading;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Code;
+using Cavra.Actors.CommandAnalysis.Reading;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
 
-namespace Cavra.Actors.Inputs;
+namespace Cavra.Actors.Runbooks.Inputs;
 
 /// <summary>
 /// Finds values that make a command do something else than it does with plain names: an option in place of a name, a file to write in place of one to

@@ -1,10 +1,10 @@
-using Cavra.Actors.Commands;
-using Cavra.Actors.Inputs;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>The runbook that commands by hand are, a step for each. It is read by the rules for all runbooks.</summary>
 public static class AdHocRunbook

@@ -1,10 +1,10 @@
-using Cavra.Actors.Inputs;
+using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Reading;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepData;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>
 /// A value that a runbook has for each environment, such as an address. Authors write <c>{{values.api}}</c>; from then on it is an input

@@ -1,6 +1,6 @@
 using System.Text.Encodings.Web;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>Writes JSON without blanks. Texts that are null and lists without entries are left out.</summary>
 internal sealed class NormalFormWriter

@@ -1,6 +1,6 @@
 using Cavra.Actors.Runbooks.Reading;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>
 /// A point that an import left to a person because it decides what runs: the order, the hosts, a condition, a missing command. It stands in the

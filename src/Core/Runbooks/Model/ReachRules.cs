@@ -1,6 +1,6 @@
 using Cavra.Actors.Runbooks.Schema;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>What a step may be given of the host. Checked when a runbook is stored and again once inputs are in place.</summary>
 internal static class ReachRules

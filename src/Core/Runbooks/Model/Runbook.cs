@@ -1,6 +1,7 @@
+using Cavra.Actors.Runbooks.Uses;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>A runbook as its author wrote it, checked, with every default filled in.</summary>
 public sealed record Runbook

@@ -1,8 +1,9 @@
-using Cavra.Actors.Inputs;
+using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Reading;
+using Cavra.Actors.Runbooks.Uses;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>Makes the runbook from raw nodes and fills in the defaults. Tolerant: what is malformed has been reported already.</summary>
 internal static class RunbookBinder

@@ -1,8 +1,9 @@
 using System.Security.Cryptography;
-using Cavra.Actors.Inputs;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Uses;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>
 /// A runbook in one normal form: JSON with fixed field order, fields at their default left out. Formatting, comments, key order and spelt-out

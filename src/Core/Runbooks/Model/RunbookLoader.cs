@@ -4,8 +4,9 @@ using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Pages;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Runbooks.Uses;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>How a runbook's text is written.</summary>
 public enum RunbookFormat

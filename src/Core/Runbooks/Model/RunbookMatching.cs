@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>Derives a runbook from a ticket by the <c>match</c> rules (none or several are <c>runbook_not_derivable</c>).</summary>
 public static class RunbookMatching

@@ -1,11 +1,11 @@
-using Cavra.Actors.Commands;
-using Cavra.Actors.Inputs;
-using Cavra.Actors.Inputs.Places;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Inputs.Places;
 using Cavra.Actors.Runbooks.Reading;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>Commands: how they are written, and that an input in them stays data.</summary>
 internal sealed partial class RunbookRules

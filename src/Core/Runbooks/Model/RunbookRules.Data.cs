@@ -1,12 +1,12 @@
-using Cavra.Actors.Expressions;
-using Cavra.Actors.Inputs;
+using Cavra.Actors.Runbooks.Expressions;
+using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
-using Cavra.Actors.StepData;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>What steps hand to later ones, and conditions.</summary>
 internal sealed partial class RunbookRules

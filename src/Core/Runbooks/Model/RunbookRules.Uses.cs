@@ -1,8 +1,9 @@
-using Cavra.Actors.Inputs;
+using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Schema;
-using Cavra.Actors.StepData;
+using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Runbooks.Uses;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>Uses of other runbooks as their author writes them, and in the normal form the arguments that came of them.</summary>
 internal sealed partial class RunbookRules

@@ -1,13 +1,13 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Approvals;
-using Cavra.Actors.Inputs;
+using Cavra.Actors.Runbooks.Approvals;
+using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
-using Cavra.Actors.StepData;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>What shapes cannot say: rules between fields.</summary>
 /// <param name="problems">Takes what is wrong.</param>

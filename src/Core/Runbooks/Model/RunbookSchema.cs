@@ -1,6 +1,6 @@
 using Cavra.Actors.Runbooks.Schema;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>The JSON schema of a runbook, served at <c>/schemas/runbook.schema.json</c>.</summary>
 public static class RunbookSchema

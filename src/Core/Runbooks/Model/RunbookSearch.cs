@@ -1,7 +1,8 @@
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Inputs;
+using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Inputs;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>
 /// A search for runbooks by the words that people type, such as those of an alert. Each word stands in the title, id or owner, or is the beginning of

@@ -1,8 +1,9 @@
-using Cavra.Actors.Rollouts;
+using Cavra.Actors.Runbooks.Rollouts;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.Uses;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>
 /// One step of a runbook. Templates are still in place; see <c>InputSubstitution</c>. <see cref="StepFields"/> reads and writes its fields; nobody

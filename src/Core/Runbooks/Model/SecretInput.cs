@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>An input that asks for a secret, although everybody who sees a run sees its inputs.</summary>
 public static partial class SecretInput

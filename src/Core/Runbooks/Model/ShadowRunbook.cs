@@ -1,6 +1,6 @@
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>
 /// A runbook that does everything but its work: the same workers, sandboxes, folders and network, but each step starts <c>/bin/true</c>. It gets no

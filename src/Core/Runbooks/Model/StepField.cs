@@ -3,7 +3,7 @@ using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>One field of a step: what may be written, how it is read, and how the normal form has it.</summary>
 /// <param name="Name">Its name in a runbook.</param>

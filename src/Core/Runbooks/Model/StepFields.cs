@@ -1,12 +1,12 @@
 using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
-using Cavra.Actors.StepData;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>
 /// Every field of a step, in the order of the schema and of the normal form. Each is a row here and a property of <see cref="RunbookStep"/>.

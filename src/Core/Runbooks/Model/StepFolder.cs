@@ -2,7 +2,7 @@ using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>A folder that lies beside a runbook and goes with a step, as one archive.</summary>
 /// <param name="Path">Where its author has it, seen from the runbook.</param>

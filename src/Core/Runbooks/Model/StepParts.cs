@@ -1,13 +1,13 @@
-using Cavra.Actors.Hosts;
 using Cavra.Actors.Operations;
-using Cavra.Actors.Rollouts;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Runbooks.Reading;
+using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
-using Cavra.Actors.StepData;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>Fields of a step that have fields of their own: what these may hold, how they are read, and the normal form.</summary>
 internal static class StepParts

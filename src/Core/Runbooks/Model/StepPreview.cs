@@ -1,12 +1,12 @@
-using Cavra.Actors.Rollouts;
 using Cavra.Actors.Runbooks.Reading;
+using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
-using Cavra.Actors.StepData;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>What shows beforehand what a step would do, as its author wrote it: a dry run, a comparison.</summary>
 /// <param name="Command">What runs, templates in place.</param>

@@ -1,7 +1,7 @@
-using Cavra.Actors.Inputs;
+using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>The texts of a step in which templates may stand.</summary>
 internal static class StepTexts

@@ -1,10 +1,10 @@
-using Cavra.Actors.Inputs;
-using Cavra.Actors.Rollouts;
+using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Runbooks.Reading;
+using Cavra.Actors.Runbooks.Rollouts;
 using Cavra.Actors.Runbooks.Schema;
-using Cavra.Actors.StepData;
+using Cavra.Actors.Runbooks.StepData;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>
 /// What steps have in common that are done for some hosts, then for the next ones. Authors write them as the <c>steps</c> of one step; the normal

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>Runbooks, each behind those that it uses: storing one takes their newest versions.</summary>
 public static class UseOrder

@@ -1,6 +1,6 @@
 using Cavra.Actors.Runbooks.Schema;
 
-namespace Cavra.Actors.Schedules;
+namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>Time zones by their IANA names, and what their clocks show.</summary>
 public static class ZoneTime

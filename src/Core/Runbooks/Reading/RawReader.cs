@@ -1,3 +1,5 @@
+using Cavra.Actors.Runbooks.Model;
+
 namespace Cavra.Actors.Runbooks.Reading;
 
 /// <summary>Takes values out of a mapping; whatever does not fit reads as absent, because the shape check has reported it.</summary>

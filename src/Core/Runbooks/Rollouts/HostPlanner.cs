@@ -1,11 +1,12 @@
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Inputs;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepConnectors.Ansible;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
-using Cavra.Actors.StepConnectors.Ansible;
 
-namespace Cavra.Actors.Rollouts;
+namespace Cavra.Actors.Runbooks.Rollouts;
 
 /// <summary>Finds the hosts of a step and freezes them: from here on the plan, its approvals and their digests name every host.</summary>
 internal sealed class HostPlanner(IReadOnlyDictionary<string, InventoryHost> inventory, TargetEnvironment environment)

@@ -1,6 +1,6 @@
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Rollouts;
+namespace Cavra.Actors.Runbooks.Rollouts;
 
 /// <summary>
 /// Says which host comes next: never one twice, never more at once than the rollout allows, none after the failures that stop it, and none beyond the

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Rollouts;
+namespace Cavra.Actors.Runbooks.Rollouts;
 
 /// <summary>A number of hosts, or a percentage of them.</summary>
 /// <param name="Value">The number, or the percentage.</param>

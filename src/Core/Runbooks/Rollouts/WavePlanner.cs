@@ -1,10 +1,11 @@
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Inputs;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepData;
 
-namespace Cavra.Actors.Rollouts;
+namespace Cavra.Actors.Runbooks.Rollouts;
 
 /// <summary>
 /// Writes out the steps that are done for some hosts, then for the next ones. Each is an ordinary step of the plan from then on: it has its own

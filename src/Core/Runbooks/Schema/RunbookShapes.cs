@@ -1,5 +1,6 @@
-using Cavra.Actors.Inputs;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 

@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
-using Cavra.Actors.Inputs;
-using Cavra.Actors.Rollouts;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Reading;
+using Cavra.Actors.Runbooks.Rollouts;
 
 namespace Cavra.Actors.Runbooks.Schema;
 

@@ -1,8 +1,8 @@
-using Cavra.Actors.Inputs;
-using Cavra.Actors.Runbooks;
-using Cavra.Actors.StepData;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepData;
 
-namespace Cavra.Actors.StepConnectors;
+namespace Cavra.Actors.Runbooks.StepConnectors;
 
 /// <summary>Addresses in commands.</summary>
 internal static class AddressText

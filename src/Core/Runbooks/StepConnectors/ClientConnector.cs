@@ -1,6 +1,6 @@
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.StepConnectors;
+namespace Cavra.Actors.Runbooks.StepConnectors;
 
 /// <summary>
 /// The step is work of another machine, and the worker's own program is its client. That work does not end with the client, so the client tells what

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.StepConnectors;
+namespace Cavra.Actors.Runbooks.StepConnectors;
 
 /// <summary>A path through jump hosts that the worker provides to a process. The process logs in to the host at its end.</summary>
 /// <param name="LocalAddress">The address at which the host's port appears in the sandbox.</param>

@@ -1,6 +1,6 @@
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 
-namespace Cavra.Actors.StepConnectors;
+namespace Cavra.Actors.Runbooks.StepConnectors;
 
 /// <summary>Which fields of a step fit its connector.</summary>
 internal static class ConnectorRules

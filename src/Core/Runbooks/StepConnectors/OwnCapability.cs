@@ -1,6 +1,6 @@
-using Cavra.Actors.StepConnectors.Host;
+using Cavra.Actors.Runbooks.StepConnectors.Host;
 
-namespace Cavra.Actors.StepConnectors;
+namespace Cavra.Actors.Runbooks.StepConnectors;
 
 /// <summary>A capability that workers offer by themselves: no operator names it.</summary>
 /// <param name="Name">The word by which steps ask for it.</param>

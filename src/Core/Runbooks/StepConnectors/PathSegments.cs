@@ -1,4 +1,4 @@
-namespace Cavra.Actors.StepConnectors;
+namespace Cavra.Actors.Runbooks.StepConnectors;
 
 /// <summary>
 /// Finds <c>.</c> and <c>..</c> among the segments of an address' path. Clients, proxies and servers take them for folders, and so reach another

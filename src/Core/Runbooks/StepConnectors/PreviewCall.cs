@@ -1,7 +1,7 @@
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.StepConnectors;
+namespace Cavra.Actors.Runbooks.StepConnectors;
 
 /// <summary>The preview of a step as a step of its own: what a worker runs right before the step, and what a certificate allows for that.</summary>
 public static class PreviewCall

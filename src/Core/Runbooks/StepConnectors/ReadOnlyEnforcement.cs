@@ -1,8 +1,8 @@
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
+using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors.Sql;
-using Cavra.Actors.StepConnectors.Ssh;
 
-namespace Cavra.Actors.StepConnectors;
+namespace Cavra.Actors.Runbooks.StepConnectors;
 
 /// <summary>Restricts a step that policy classified as read-only, in case it reaches something that writes.</summary>
 public static class ReadOnlyEnforcement

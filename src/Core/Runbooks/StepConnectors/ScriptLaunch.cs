@@ -1,7 +1,7 @@
-using Cavra.Actors.Commands;
+using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.StepConnectors;
+namespace Cavra.Actors.Runbooks.StepConnectors;
 
 /// <summary>
 /// How a command becomes a process on the worker: an argument list as it is, a script by the interpreter that its first line names.

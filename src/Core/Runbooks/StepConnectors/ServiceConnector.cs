@@ -1,8 +1,8 @@
 using System.Text.Encodings.Web;
-using Cavra.Actors.Inputs;
+using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.StepConnectors;
+namespace Cavra.Actors.Runbooks.StepConnectors;
 
 /// <summary>Sends one request to a service, from a program of the worker's own. The command has an address and may have JSON.</summary>
 public abstract class ServiceConnector : ClientConnector

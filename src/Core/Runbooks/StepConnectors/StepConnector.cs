@@ -1,9 +1,9 @@
-using Cavra.Actors.Commands.Proof;
-using Cavra.Actors.Inputs;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.StepConnectors;
+namespace Cavra.Actors.Runbooks.StepConnectors;
 
 /// <summary>
 /// One way in which a step acts. Everything that knows how it works stands in its own folder: what a runbook may write, what a worker must offer,

@@ -1,14 +1,14 @@
 using System.Collections.Frozen;
+using Cavra.Actors.Runbooks.StepConnectors.Ansible;
+using Cavra.Actors.Runbooks.StepConnectors.Command;
+using Cavra.Actors.Runbooks.StepConnectors.Host;
+using Cavra.Actors.Runbooks.StepConnectors.Http;
+using Cavra.Actors.Runbooks.StepConnectors.Mcp;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
+using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors.Ansible;
-using Cavra.Actors.StepConnectors.Command;
-using Cavra.Actors.StepConnectors.Host;
-using Cavra.Actors.StepConnectors.Http;
-using Cavra.Actors.StepConnectors.Mcp;
-using Cavra.Actors.StepConnectors.Sql;
-using Cavra.Actors.StepConnectors.Ssh;
 
-namespace Cavra.Actors.StepConnectors;
+namespace Cavra.Actors.Runbooks.StepConnectors;
 
 /// <summary>Every connector. A new one is a folder beside the others and a line here.</summary>
 public static class StepConnectorTable

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Cavra.Actors.StepData;
+namespace Cavra.Actors.Runbooks.StepData;
 
 /// <summary>
 /// The headings that <c>diff</c> and <c>kubectl diff</c> write above a change name the time, and folders with other numbers, at each run. Nothing

@@ -1,9 +1,9 @@
-using Cavra.Actors.Expressions;
-using Cavra.Actors.Inputs;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Expressions;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.StepData;
+namespace Cavra.Actors.Runbooks.StepData;
 
 /// <summary>Finds out of a step what is known when the plan is made, and keeps the rest for later.</summary>
 internal sealed class DataPlanner(Runbook runbook, IReadOnlyDictionary<string, string> inputs)

@@ -1,8 +1,7 @@
-using Cavra.Actors.Inputs;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.StepData;
+namespace Cavra.Actors.Runbooks.StepData;
 
 /// <summary>
 /// Inputs of used runbooks whose values earlier steps find. They are worked out when these have run, and held to what the input demands before the

@@ -1,7 +1,7 @@
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
 
-namespace Cavra.Actors.StepData;
+namespace Cavra.Actors.Runbooks.StepData;
 
 /// <summary>What a step found on each of its hosts, as a later step on these hosts uses it: every host takes its own value.</summary>
 public static class HostData

@@ -1,10 +1,9 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Inputs;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Inputs;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.StepData;
+namespace Cavra.Actors.Runbooks.StepData;
 
 /// <summary>What people may answer to a manual step, and what later steps get of it.</summary>
 public static class StepAnswers

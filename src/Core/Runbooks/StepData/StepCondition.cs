@@ -1,9 +1,9 @@
 using System.Text.RegularExpressions;
 using Antlr4.Runtime;
-using Cavra.Actors.Expressions;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Expressions;
+using Cavra.Actors.Runbooks.Model;
 
-namespace Cavra.Actors.StepData;
+namespace Cavra.Actors.Runbooks.StepData;
 
 /// <summary>
 /// The condition of a step's <c>when</c>, in the Common Expression Language: total, without side effects, and without a clock. It reads

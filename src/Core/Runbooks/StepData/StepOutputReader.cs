@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.StepData;
+namespace Cavra.Actors.Runbooks.StepData;
 
 /// <summary>Finds in what a step has printed or written what it is to hand on.</summary>
 public static class StepOutputReader

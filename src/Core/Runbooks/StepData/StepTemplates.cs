@@ -1,9 +1,9 @@
-using Cavra.Actors.Inputs;
-using Cavra.Actors.Plans;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors;
 
-namespace Cavra.Actors.StepData;
+namespace Cavra.Actors.Runbooks.StepData;
 
 /// <summary>
 /// Steps whose command needs what earlier steps found. The plan shows the names; when the steps before have run, session and worker put the values in

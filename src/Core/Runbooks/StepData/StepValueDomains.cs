@@ -1,9 +1,9 @@
-using Cavra.Actors.Expressions;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Expressions;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.StepData;
+namespace Cavra.Actors.Runbooks.StepData;
 
 /// <summary>The values that the names in a step's condition can have.</summary>
 public static class StepValueDomains

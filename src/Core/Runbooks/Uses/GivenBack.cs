@@ -1,10 +1,11 @@
-using Cavra.Actors.Expressions;
-using Cavra.Actors.Inputs;
+using Cavra.Actors.Runbooks.Expressions;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepData;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Uses;
 
 /// <summary>
 /// What used runbooks give back, by the id of the step that uses each. In the texts behind it, the name there becomes that of the step's output that

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
+
+namespace Cavra.Actors.Runbooks.Uses;
 
 /// <summary>The runbooks that another one may use.</summary>
 public interface IUsableRunbooks

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Uses;
 
 /// <summary>Where no runbooks are known, none can be used: a runbook without the steps that it uses must never pass for a whole one.</summary>
 internal sealed class NoRunbooks : IUsableRunbooks

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Uses;
 
 /// <summary>Takes a problem of what an author wrote.</summary>
 /// <param name="path">The field.</param>

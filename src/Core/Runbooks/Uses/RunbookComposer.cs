@@ -1,8 +1,9 @@
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Uses;
 
 /// <summary>
 /// Puts the steps of used runbooks in the place of each use. The result is the runbook that is stored, hashed, planned and approved: what others

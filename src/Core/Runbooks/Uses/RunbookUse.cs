@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Uses;
 
 /// <summary>A runbook whose steps another one holds, as they were when that one was stored.</summary>
 /// <param name="RunbookId">The used runbook.</param>

@@ -1,9 +1,10 @@
-using Cavra.Actors.Inputs;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Runbooks.Schema;
-using Cavra.Actors.StepConnectors;
-using Cavra.Actors.StepData;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepData;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Uses;
 
 /// <summary>
 /// What one use gives to the inputs of the used runbook. Each becomes an argument of the runbook that uses it, under a name of its own, and stays a

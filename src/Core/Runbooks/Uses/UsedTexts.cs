@@ -1,8 +1,8 @@
-using Cavra.Actors.Inputs;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepData;
 
-namespace Cavra.Actors.Runbooks;
+namespace Cavra.Actors.Runbooks.Uses;
 
 /// <summary>Gives the texts of a used runbook the names that its inputs and steps have where it is used.</summary>
 /// <param name="inputs">Its inputs.</param>

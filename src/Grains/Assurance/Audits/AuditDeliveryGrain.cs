@@ -1,8 +1,10 @@
 using System.Text.Json.Nodes;
+using Cavra.Actors.Application.Assurance;
+using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 
-namespace Cavra.Actors.Assurance;
+namespace Cavra.Actors.Grains.Assurance.Audits;
 
 /// <summary>
 /// The shell around <see cref="AuditDeliveryState"/>. That a retry begins is stored before anything is sent, so a repeated request sends once; how it

@@ -1,9 +1,11 @@
 using System.Text.Json.Nodes;
+using Cavra.Actors.Application.Assurance;
+using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Assurance;
+namespace Cavra.Actors.Grains.Assurance.Drills;
 
 /// <summary>
 /// The shell around <see cref="DrillRules"/>: stores the schedule, tells its routes, and wakes by a durable reminder when a drill comes near.

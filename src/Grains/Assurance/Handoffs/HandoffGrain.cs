@@ -1,13 +1,15 @@
+using Cavra.Actors.Application.Assurance;
+using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Operations;
-using Cavra.Actors.Plans;
+using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Assurance;
+namespace Cavra.Actors.Grains.Assurance.Handoffs;
 
 /// <summary>
 /// The shell around <see cref="HandoffRules"/>: a durable reminder starts the checks that are due, and what became of them is asked of their

@@ -2,7 +2,7 @@ using Cavra.Actors.Dispatch;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Assurance;
+namespace Cavra.Actors.Grains.Assurance.Handoffs;
 
 /// <summary>Asks whether a worker exists that a plan could run on.</summary>
 internal static class HandoffWorkers

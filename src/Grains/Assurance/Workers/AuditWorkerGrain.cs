@@ -1,9 +1,11 @@
 using System.Text.Json.Nodes;
+using Cavra.Actors.Application.Assurance;
+using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Assurance;
+namespace Cavra.Actors.Grains.Assurance.Workers;
 
 /// <summary>
 /// The tenant's retry worker: runs by hand and by a durable reminder, judges its own health and tells of it. What it decides is in

@@ -1,7 +1,9 @@
 using System.Text.Json.Nodes;
+using Cavra.Actors.Application.Assurance;
+using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
 
-namespace Cavra.Actors.Assurance;
+namespace Cavra.Actors.Grains.Assurance.Workers;
 
 /// <summary>Gathers what the worker's health is judged by, kind by kind.</summary>
 internal static class HealthFacts

@@ -1,8 +1,11 @@
 using System.Collections;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Grains.Sessions.Telemetry;
 
 /// <summary>
 /// One event of a session as one log record with the fields, those that it has. Levels are the spec's too: INFO for transitions, DEBUG for output and
@@ -81,7 +84,7 @@ internal sealed class SessionLine : IReadOnlyList<KeyValuePair<string, object?>>
             or StepRetrying
             or ApprovalExpired
             or WorkerLost
-            or PolicyDecided { Verdict: Policy.Verdict.Deny }
+            or PolicyDecided { Verdict: Cavra.Actors.Policy.Verdict.Deny }
             or SessionPaused { Reason: not null } => LogLevel.Warning,
             MovingEvent { To: not null } or StepCompleted or RollbackStarted or RollbackCompleted or WorkerRecovered or SessionDirective =>
                 LogLevel.Information,

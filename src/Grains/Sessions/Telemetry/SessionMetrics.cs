@@ -1,9 +1,12 @@
 using System.Diagnostics.Metrics;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Grains.Sessions.Telemetry;
 
 /// <summary>The metrics that come from sessions, counted from what was committed: an append that was lost counts nothing.</summary>
 internal sealed class SessionMetrics
@@ -97,7 +100,7 @@ internal sealed class SessionMetrics
                 case EndingEvent end:
                     _ends.Add(1, environment, new("reason", end.Reason is { } reason ? Reasons[(int)reason] : "completed"));
                     break;
-                case PolicyDecided { Verdict: Policy.Verdict.Deny } no:
+                case PolicyDecided { Verdict: Cavra.Actors.Policy.Verdict.Deny } no:
                     denied = true;
                     foreach (var rule in no.Rules) _violations.Add(1, new KeyValuePair<string, object?>("policy_id", rule.Id));
                     break;

@@ -1,7 +1,11 @@
 using System.Diagnostics;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Grains.Sessions.Telemetry;
 
 /// <summary>
 /// The spans that the orchestrator knows. A session may wait for hours and outlive its host, so no span stays open meanwhile: each is written when
@@ -15,7 +19,7 @@ internal static class SessionSpans
     private static readonly ActivitySource Source = new(SourceName);
 
     /// <summary>Begins the span of a creation, below the request that asked for it; null when nobody listens.</summary>
-    public static Activity? Create(CreateSession create, Identity.SessionId session) =>
+    public static Activity? Create(CreateSession create, SessionId session) =>
         Source
             .StartActivity("session.create", ActivityKind.Internal, Context(create.Traceparent))
             ?.SetTag("session_id", session.Value)

@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Grains.Sessions.Telemetry;
 
 /// <summary>What operators get to see of every commit: numbers, a log line per transition, spans. One per host.</summary>
 internal sealed partial class SessionTelemetry(Meter meter, ILogger<SessionTelemetry> log)

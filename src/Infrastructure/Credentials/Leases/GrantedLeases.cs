@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Memory;
+
+namespace Cavra.Actors.Credentials.Leases;
 
 /// <summary>A lease that the orchestrator gives to a run.</summary>
 /// <param name="LeaseId">Its name in the ledger.</param>

@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Runtime.InteropServices;
 
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Credentials.Memory;
 
 /// <summary>Pages of memory outside the managed heap: never swapped (mlock), never in a core dump, never copied into a child. Linux only.</summary>
 internal static unsafe partial class NativePages

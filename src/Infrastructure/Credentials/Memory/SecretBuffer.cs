@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Security.Cryptography;
 
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Credentials.Memory;
 
 /// <summary>
 /// A secret's bytes in locked native memory, zeroed when disposed. <see cref="MemoryManager{T}.Memory"/> hands them to readers without a

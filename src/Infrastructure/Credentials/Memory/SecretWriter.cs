@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Credentials.Memory;
 
 /// <summary>Collects bytes that hold a secret, e.g. a JSON body, in locked memory of a fixed size.</summary>
 public sealed class SecretWriter : IBufferWriter<byte>, IDisposable

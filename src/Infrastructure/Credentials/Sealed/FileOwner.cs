@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Credentials.Sealed;
 
 /// <summary>Whose a file is and who else may touch it, without following links.</summary>
 internal static unsafe partial class FileOwner

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Credentials.Memory;
 
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Credentials.Sealed;
 
 /// <summary>
 /// Credentials' values as earlier releases kept them: one file each in the data directory, which other hosts could not read, sealed under a key of

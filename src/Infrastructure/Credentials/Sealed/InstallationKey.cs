@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Credentials.Memory;
 
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Credentials.Sealed;
 
 /// <summary>
 /// The key file of an installation, the same on each of its hosts (docs/guides/credentials.md). Its last key is the newest; those before it open what

@@ -1,9 +1,10 @@
 using System.Buffers;
 using System.Buffers.Text;
 using System.Security.Cryptography;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Credentials.Memory;
+using Cavra.Actors.Installation.Files;
 
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Credentials.Sealed;
 
 /// <summary>Reads and makes key files: a line for each key, 32 random bytes in base64, as <c>openssl rand -base64 32</c> writes them.</summary>
 internal static class InstallationKeyFile

@@ -1,6 +1,7 @@
-using Cavra.Actors.Installation;
+using Cavra.Actors.Credentials.Memory;
+using Cavra.Actors.Installation.Files;
 
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Credentials.Sealed;
 
 /// <summary>A sealed row beside the key file that opens it, for commands on a host's machine that have no access to the database.</summary>
 public static class SealedCopy

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Credentials.Sealed;
 
 /// <summary>What a sealed value is bound to. A row that is put in another's place does not open.</summary>
 /// <param name="Tenant">Whose it is; empty for what belongs to the installation.</param>

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Credentials.Sealed;
 
 /// <summary>A sealed value as the database has it.</summary>
 /// <param name="Name">What it is bound to.</param>

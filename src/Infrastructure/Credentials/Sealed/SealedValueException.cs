@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Credentials.Sealed;
 
 /// <summary>A sealed value cannot be stored or opened; the message says what is wrong and what to do, without any value.</summary>
 /// <param name="code">

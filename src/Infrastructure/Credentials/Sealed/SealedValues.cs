@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Credentials.Memory;
 
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Credentials.Sealed;
 
 /// <summary>
 /// Secrets that all hosts of an installation share: rows of the database, sealed under a key that lies in a file on each host. Nothing that was

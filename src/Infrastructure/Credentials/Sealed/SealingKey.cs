@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Credentials.Memory;
 
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Credentials.Sealed;
 
 /// <summary>One key of the key file, in locked memory.</summary>
 /// <param name="Id">Public: it stands beside each value that the key opens.</param>

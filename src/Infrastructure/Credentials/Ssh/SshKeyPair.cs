@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
+using Cavra.Actors.Credentials.Memory;
 
 namespace Cavra.Actors.Credentials.Ssh;
 

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Memory;
+
+namespace Cavra.Actors.Credentials.Vault;
 
 /// <summary>
 /// What is needed of an answer of Vault's. Values go from the answer's locked bytes into locked memory of their own; the client token alone becomes a

@@ -1,6 +1,6 @@
 using Cavra.Actors.Credentials.Ssh;
 
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Credentials.Vault;
 
 /// <summary>The SSH engine, which signs certificates and gives nothing secret.</summary>
 public sealed partial class VaultClient

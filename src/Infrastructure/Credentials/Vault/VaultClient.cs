@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Memory;
+
+namespace Cavra.Actors.Credentials.Vault;
 
 /// <summary>
 /// The part of Vault's HTTP API that is needed here. Every call is bounded in time; only calls that change nothing twice are repeated.

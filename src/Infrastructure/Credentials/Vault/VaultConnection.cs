@@ -1,8 +1,9 @@
 using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using Cavra.Actors.Credentials.Memory;
 
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Credentials.Vault;
 
 /// <summary>
 /// Sends one call to Vault: bounded in time, to the node that answers, and to no host that the settings do not name. Only calls that change nothing

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Credentials.Vault;
 
 /// <summary>
 /// Vault refused or could not be asked. The message is our own words with the status: what Vault says could hold what nobody should read.

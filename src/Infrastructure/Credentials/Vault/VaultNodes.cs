@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Credentials.Vault;
 
 /// <summary>
 /// Which node of a Vault cluster is asked. A standby that cannot forward a call names the active node (307); the token goes along, so it is followed

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Credentials;
+namespace Cavra.Actors.Credentials.Vault;
 
 /// <summary>How this process logs in at Vault.</summary>
 public enum VaultLogin

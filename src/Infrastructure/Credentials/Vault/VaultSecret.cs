@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Memory;
+
+namespace Cavra.Actors.Credentials.Vault;
 
 /// <summary>A token of Vault's. It is a string because HTTP headers are; bounded by its life and revoked when the step is over.</summary>
 /// <param name="Value">The token.</param>

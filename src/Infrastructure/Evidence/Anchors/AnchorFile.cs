@@ -1,5 +1,5 @@
 using Cavra.Actors.Evidence.Signing;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 using Microsoft.Win32.SafeHandles;
 
 namespace Cavra.Actors.Evidence.Anchors;

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Installation;
+namespace Cavra.Actors.Installation.Files;
 
 /// <summary>
 /// Where one installation keeps its files. Every process of it (supervisor, API host, workers, command line) takes the places from

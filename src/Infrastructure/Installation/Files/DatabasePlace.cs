@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Installation;
+namespace Cavra.Actors.Installation.Files;
 
 /// <summary>
 /// Where the private PostgreSQL of a data directory has its files: in the directory, or elsewhere when the server's user cannot enter it. The

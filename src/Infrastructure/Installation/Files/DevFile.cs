@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Cavra.Actors.Installation;
+namespace Cavra.Actors.Installation.Files;
 
 /// <summary><c>dev.json</c>: what a client on this machine needs to use a running development installation.</summary>
 public sealed record DevFile

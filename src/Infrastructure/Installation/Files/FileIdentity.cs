@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 
-namespace Cavra.Actors.Installation;
+namespace Cavra.Actors.Installation.Files;
 
 /// <summary>Which file or folder a path leads to. It is the same under each of its names; a copy has another.</summary>
 /// <param name="Device">Number of its file system.</param>

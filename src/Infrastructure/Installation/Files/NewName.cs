@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Cavra.Actors.Installation;
+namespace Cavra.Actors.Installation.Files;
 
 /// <summary>
 /// Gives a finished file its name unless another file has it. <see cref="File.Move(string, string, bool)"/> looks first and renames then: of two

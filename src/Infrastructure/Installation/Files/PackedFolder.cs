@@ -1,6 +1,6 @@
 using System.Formats.Tar;
 
-namespace Cavra.Actors.Installation;
+namespace Cavra.Actors.Installation.Files;
 
 /// <summary>
 /// A folder as one archive that depends on nothing but names, contents, links and which files are programs: the same folder always has the same

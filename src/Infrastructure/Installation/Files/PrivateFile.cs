@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Installation;
+namespace Cavra.Actors.Installation.Files;
 
 /// <summary>Files that only their owner may read, and that are never half written.</summary>
 public static class PrivateFile

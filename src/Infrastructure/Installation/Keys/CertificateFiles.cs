@@ -2,7 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Cavra.Actors.Installation;
+namespace Cavra.Actors.Installation.Keys;
 
 /// <summary>
 /// A certificate, its key and the CA that judges the other side. The files are read again every few seconds, for cert-manager and others renew them

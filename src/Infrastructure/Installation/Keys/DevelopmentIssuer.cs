@@ -1,7 +1,8 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
+using Cavra.Actors.Installation.Files;
 
-namespace Cavra.Actors.Installation;
+namespace Cavra.Actors.Installation.Keys;
 
 /// <summary>
 /// The local token issuer of a development installation: one EC P-256 key in the data directory, made at first use, that signs JWTs

@@ -2,7 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Cavra.Actors.Installation;
+namespace Cavra.Actors.Installation.Keys;
 
 /// <summary>A certificate with its key, and the CA's certificates by which the other side is judged.</summary>
 public sealed record LoadedCertificate(X509Certificate2 Own, X509Certificate2Collection Authorities)

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Installation;
+namespace Cavra.Actors.Installation.Keys;
 
 /// <summary>What a development token is to say.</summary>
 public sealed record TokenRequest

@@ -2,8 +2,9 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Cavra.Actors.Installation.Files;
 
-namespace Cavra.Actors.Installation;
+namespace Cavra.Actors.Installation.Keys;
 
 /// <summary>
 /// A worker CA that Cavra made. It signs the workers' client certificates (subject CN = worker id, O = the tenant that the worker serves) and the

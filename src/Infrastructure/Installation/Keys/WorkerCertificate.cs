@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 
-namespace Cavra.Actors.Installation;
+namespace Cavra.Actors.Installation.Keys;
 
 /// <summary>Who a worker's certificate says that it is. The caller has checked the chain.</summary>
 /// <param name="WorkerId">Subject CN.</param>

@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace Cavra.Actors.Installation;
+namespace Cavra.Actors.Installation.Network;
 
 /// <summary>
 /// The environment's proxy (<c>http_proxy</c>, <c>no_proxy</c>) for every address but this machine's loopback: a proxy elsewhere would reach its own

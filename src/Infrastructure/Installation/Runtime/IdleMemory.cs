@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Installation;
+namespace Cavra.Actors.Installation.Runtime;
 
 /// <summary>
 /// Gives memory back when a process has come to rest. The runtime collects only while a program allocates, so what the start or a busy hour left

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Cavra.Actors.Installation;
+namespace Cavra.Actors.Installation.Runtime;
 
 /// <summary>
 /// The .NET runtime of this process, with which it starts the other programs of the installation. The process' own file does not tell: that of an

@@ -1,6 +1,6 @@
 using System.Reflection;
 
-namespace Cavra.Actors.Installation;
+namespace Cavra.Actors.Installation.Runtime;
 
 /// <summary>
 /// The version of this build, such as <c>0.1.0.659+fd20af03613d</c>: what the source tree sets, the commits since then, and the commit. It stands

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Cavra.Actors.Connectors;
+namespace Cavra.Actors.Notifications.Egress;
 
 /// <summary>An address that a connector may not reach.</summary>
 public sealed class EgressRefusedException(string message) : IOException(message);

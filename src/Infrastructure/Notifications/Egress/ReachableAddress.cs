@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 
-namespace Cavra.Actors.Connectors;
+namespace Cavra.Actors.Notifications.Egress;
 
 /// <summary>
 /// Where a connector may connect to: public unicast addresses only. Everything that leads back to this machine, its link, an inner network or a

@@ -1,7 +1,8 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Notifications.Settings;
 using MimeKit;
 
-namespace Cavra.Actors.Connectors;
+namespace Cavra.Actors.Notifications.Kinds;
 
 /// <summary>A plain-text mail. The library encodes what others wrote, so nothing in it can add a header or a recipient.</summary>
 public sealed class EmailKind : IConnectorKind

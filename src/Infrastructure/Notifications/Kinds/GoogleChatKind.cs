@@ -1,6 +1,7 @@
 using System.Net;
+using Cavra.Actors.Notifications.Settings;
 
-namespace Cavra.Actors.Connectors;
+namespace Cavra.Actors.Notifications.Kinds;
 
 /// <summary>
 /// An incoming webhook of a Google Chat space: a card. Its paragraphs read a little HTML, so what others wrote is escaped; and there is no message

@@ -1,4 +1,7 @@
-namespace Cavra.Actors.Connectors;
+using Cavra.Actors.Notifications.Replies;
+using Cavra.Actors.Notifications.Settings;
+
+namespace Cavra.Actors.Notifications.Kinds;
 
 /// <summary>What one type of connector makes of a notice. A new type is one class and one line in <see cref="ConnectorKinds"/>.</summary>
 public interface IConnectorKind

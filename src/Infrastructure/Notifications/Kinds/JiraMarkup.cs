@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Connectors;
+namespace Cavra.Actors.Notifications.Kinds;
 
 /// <summary>Text in Jira's markup.</summary>
 internal static class JiraMarkup

@@ -1,6 +1,6 @@
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Connectors;
+namespace Cavra.Actors.Notifications.Kinds;
 
 /// <summary>What is to be told: ids, titles and a link; commands and output only in <see cref="Details"/>.</summary>
 /// <param name="Id">The same for every attempt; receivers drop repeats by it.</param>

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Connectors;
+namespace Cavra.Actors.Notifications.Kinds;
 
 /// <summary>What an approval would let run; only for connectors whose setting <c>details</c> asks for it.</summary>
 /// <param name="AskedBy">Who or what asked, and through what.</param>

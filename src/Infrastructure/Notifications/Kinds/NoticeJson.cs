@@ -1,6 +1,6 @@
 using System.Text.Encodings.Web;
 
-namespace Cavra.Actors.Connectors;
+namespace Cavra.Actors.Notifications.Kinds;
 
 /// <summary>Writes bodies.</summary>
 internal static class NoticeJson

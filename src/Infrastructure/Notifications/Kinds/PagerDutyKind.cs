@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Connectors;
+using Cavra.Actors.Notifications.Settings;
+
+namespace Cavra.Actors.Notifications.Kinds;
 
 /// <summary>
 /// PagerDuty Events API v2. One incident per session (<c>dedup_key</c>): trouble triggers it, a session that completed or was cancelled resolves it.

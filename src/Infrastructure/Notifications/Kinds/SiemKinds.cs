@@ -1,6 +1,7 @@
+using Cavra.Actors.Notifications.Settings;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Connectors;
+namespace Cavra.Actors.Notifications.Kinds;
 
 /// <summary>Splunk's HTTP Event Collector (<c>/services/collector/event</c>). Its token comes from <c>token_env</c>.</summary>
 public sealed class SplunkKind : IConnectorKind

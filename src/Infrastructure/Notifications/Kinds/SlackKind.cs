@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Connectors;
+using Cavra.Actors.Notifications.Settings;
+
+namespace Cavra.Actors.Notifications.Kinds;
 
 /// <summary>
 /// A Slack incoming webhook: <c>text</c> for the notification, blocks for the message. What others wrote cannot mention or format anything.

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Connectors;
+using Cavra.Actors.Notifications.Settings;
+
+namespace Cavra.Actors.Notifications.Kinds;
 
 /// <summary>A Microsoft Teams webhook (Workflows): a message with an adaptive card. Texts are text runs, which format nothing.</summary>
 public sealed class TeamsKind : IConnectorKind

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Connectors;
+using Cavra.Actors.Notifications.Settings;
+
+namespace Cavra.Actors.Notifications.Kinds;
 
 /// <summary>
 /// A Jira issue (<c>/rest/api/2/issue</c>) in <c>project</c>, of <c>issue_type</c>. What others wrote stands in a block that formats nothing. Jira

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Connectors;
+using Cavra.Actors.Notifications.Settings;
+
+namespace Cavra.Actors.Notifications.Kinds;
 
 /// <summary>
 /// Any endpoint: the event's fields as they are, with <c>delivery_id</c> and an absolute <c>link</c>; signed when a secret is configured.

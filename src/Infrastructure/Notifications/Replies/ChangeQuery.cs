@@ -1,6 +1,7 @@
 using Cavra.Actors.ChangeRecords;
+using Cavra.Actors.Notifications.Settings;
 
-namespace Cavra.Actors.Connectors;
+namespace Cavra.Actors.Notifications.Replies;
 
 /// <summary>How ServiceNow's Table API and Jira's REST API show a change record.</summary>
 internal static class ChangeQuery

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Connectors;
+namespace Cavra.Actors.Notifications.Replies;
 
 /// <summary>Where a record's own id is found by something else, such as an incident's number.</summary>
 /// <param name="Url">The search.</param>

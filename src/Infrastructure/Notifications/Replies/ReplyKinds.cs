@@ -1,4 +1,7 @@
-namespace Cavra.Actors.Connectors;
+using Cavra.Actors.Notifications.Kinds;
+using Cavra.Actors.Notifications.Settings;
+
+namespace Cavra.Actors.Notifications.Replies;
 
 /// <summary>
 /// Comments on the Jira issue of a run: the one whose webhook started it, else the one that its ticket names. The URL is that of issues

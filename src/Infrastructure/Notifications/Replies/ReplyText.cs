@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Connectors;
+using Cavra.Actors.Notifications.Kinds;
+
+namespace Cavra.Actors.Notifications.Replies;
 
 /// <summary>What is written under the ticket or incident that a run is for, and which record that is.</summary>
 internal static class ReplyText

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
+using Cavra.Actors.Notifications.Settings;
 
-namespace Cavra.Actors.Connectors;
+namespace Cavra.Actors.Notifications.Sending;
 
 /// <summary>
 /// Tokens of an identity provider for connectors that log in there as an application (client credentials, RFC 6749, 4.4). Renewed before their end.

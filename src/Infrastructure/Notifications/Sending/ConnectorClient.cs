@@ -4,8 +4,12 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using Cavra.Actors.ChangeRecords;
+using Cavra.Actors.Notifications.Egress;
+using Cavra.Actors.Notifications.Kinds;
+using Cavra.Actors.Notifications.Replies;
+using Cavra.Actors.Notifications.Settings;
 
-namespace Cavra.Actors.Connectors;
+namespace Cavra.Actors.Notifications.Sending;
 
 /// <summary>
 /// Sends requests to connectors: through the egress guard, without redirects, cookies or proxies, each within a time limit, and with no more read of

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Connectors;
+namespace Cavra.Actors.Notifications.Sending;
 
 /// <summary>How one attempt ended.</summary>
 /// <param name="Success">The endpoint took it.</param>

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Connectors;
+namespace Cavra.Actors.Notifications.Sending;
 
 /// <summary>
 /// How fast an endpoint is told, by all connectors that lead to it: no faster than it allows, and not at all while it asks for rest (429).

@@ -1,8 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
+using Cavra.Actors.Notifications.Egress;
+using Cavra.Actors.Notifications.Settings;
 using MailKit.Security;
 
-namespace Cavra.Actors.Connectors;
+namespace Cavra.Actors.Notifications.Sending;
 
 /// <summary>
 /// Opens the connection to a mail server. On port 465 TLS comes first (RFC 8314), on all others the server's greeting. A server elsewhere that says

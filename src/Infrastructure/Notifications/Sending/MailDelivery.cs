@@ -1,10 +1,12 @@
 using System.Net.Sockets;
+using Cavra.Actors.Notifications.Egress;
+using Cavra.Actors.Notifications.Settings;
 using MailKit;
 using MailKit.Net.Smtp;
 using MailKit.Security;
 using MimeKit;
 
-namespace Cavra.Actors.Connectors;
+namespace Cavra.Actors.Notifications.Sending;
 
 /// <summary>Hands a message to a mail server, through the same egress guard as everything else.</summary>
 internal sealed class MailDelivery(EgressGuard guard, AccessTokens tokens, TimeProvider time)

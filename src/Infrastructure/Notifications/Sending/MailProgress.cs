@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Connectors;
+using Cavra.Actors.Notifications.Settings;
+
+namespace Cavra.Actors.Notifications.Sending;
 
 /// <summary>Who has still to get a mail, and who cannot: each recipient is tried for himself.</summary>
 /// <param name="Left">Addresses that the next attempt is for.</param>

@@ -1,9 +1,10 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using Cavra.Actors.Notifications.Settings;
 using MailKit.Net.Smtp;
 using MimeKit;
 
-namespace Cavra.Actors.Connectors;
+namespace Cavra.Actors.Notifications.Sending;
 
 /// <summary>
 /// Hands one message over, and keeps what becomes of each recipient: an address that does not exist any more, or that has to wait, keeps nobody else

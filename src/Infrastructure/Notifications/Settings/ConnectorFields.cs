@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Connectors;
+namespace Cavra.Actors.Notifications.Settings;
 
 /// <summary>A field of a connector in the file of <c>--config</c>. docs/reference/options.md has the table of them.</summary>
 /// <param name="Name">Its name. One that ends in <c>_env</c> exists with <c>_file</c> too.</param>

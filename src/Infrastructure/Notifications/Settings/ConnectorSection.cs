@@ -1,6 +1,8 @@
+using Cavra.Actors.Notifications.Kinds;
+using Cavra.Actors.Notifications.Replies;
 using Microsoft.Extensions.Configuration;
 
-namespace Cavra.Actors.Connectors;
+namespace Cavra.Actors.Notifications.Settings;
 
 /// <summary>A mistake in section <c>Connectors</c>; says where and what would be right.</summary>
 public sealed class ConnectorSettingException(string setting, string problem) : Exception($"{setting} {problem}")

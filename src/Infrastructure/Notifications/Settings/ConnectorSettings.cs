@@ -1,6 +1,7 @@
+using Cavra.Actors.Notifications.Kinds;
 using MimeKit;
 
-namespace Cavra.Actors.Connectors;
+namespace Cavra.Actors.Notifications.Settings;
 
 /// <summary>
 /// A connector of section <c>Connectors</c>, its secrets read from the environment variables and files that it names. Prints no more than its name

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Configuration;
 using MimeKit;
 
-namespace Cavra.Actors.Connectors;
+namespace Cavra.Actors.Notifications.Settings;
 
 /// <summary>Reads the fields of an email connector: <c>{host, port, tls, username_env, password_env, from, to}</c>.</summary>
 internal static class MailSection

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Approvals;
-using Cavra.Actors.StepData;
+using Cavra.Actors.Runbooks.StepData;
 
 namespace Cavra.Actors.Storage.Approvals;
 

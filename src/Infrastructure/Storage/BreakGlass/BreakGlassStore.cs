@@ -1,4 +1,6 @@
 using Cavra.Actors.BreakGlass;
+using Cavra.Actors.Domain.BreakGlass;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;

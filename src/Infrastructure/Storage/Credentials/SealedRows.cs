@@ -1,4 +1,4 @@
-using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Storage.Connections;
 using Npgsql;
 

@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Storage.Connections;
 using Microsoft.Extensions.Logging;

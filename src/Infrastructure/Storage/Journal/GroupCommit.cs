@@ -1,4 +1,5 @@
 using Cavra.Actors.Changes;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Storage.Connections;

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Journal;
 
 namespace Cavra.Actors.Storage.Journal;

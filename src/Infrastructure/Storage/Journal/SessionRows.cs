@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Storage.Rows;

@@ -1,4 +1,4 @@
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Storage.LocalServer;
 

@@ -1,4 +1,4 @@
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Storage.LocalServer.Triage;
 using Microsoft.Extensions.Logging;
 using Npgsql;

@@ -1,5 +1,5 @@
 using Cavra.Actors.Identity;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Runtime;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Storage.Rows;

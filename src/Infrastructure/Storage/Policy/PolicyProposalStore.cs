@@ -1,10 +1,10 @@
 using System.Collections.Frozen;
+using Cavra.Actors.Domain.Sources;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Sources;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Storage.Rows;
 using Cavra.Actors.Wire;

@@ -1,7 +1,9 @@
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Storage.Journal;
 using Cavra.Actors.Storage.Rows;

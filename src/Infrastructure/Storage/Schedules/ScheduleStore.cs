@@ -1,3 +1,5 @@
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;

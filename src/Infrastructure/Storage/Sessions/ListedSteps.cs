@@ -1,7 +1,8 @@
-using Cavra.Actors.Journal;
-using Cavra.Actors.Plans;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Sessions.Views;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepData;
 using Cavra.Actors.Storage.Rows;
 using Cavra.Actors.Wire;
 using Npgsql;

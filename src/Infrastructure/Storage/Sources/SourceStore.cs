@@ -1,3 +1,5 @@
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Sources;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sources;

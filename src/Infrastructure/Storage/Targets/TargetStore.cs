@@ -1,6 +1,6 @@
 using Cavra.Actors.Dispatch;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Journal;
 using Cavra.Actors.Storage.Connections;
 using Cavra.Actors.Targets;
 using Npgsql;

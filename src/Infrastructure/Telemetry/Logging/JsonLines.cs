@@ -7,7 +7,7 @@ using System.Text.Encodings.Web;
 using Cavra.Actors.Wire;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Telemetry;
+namespace Cavra.Actors.Telemetry.Logging;
 
 /// <summary>
 /// One log record as one line of JSON, whatever its values hold. Every process writes the same members; the trace is that of the record's own session

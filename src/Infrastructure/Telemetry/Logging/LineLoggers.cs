@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Telemetry;
+namespace Cavra.Actors.Telemetry.Logging;
 
 /// <summary>The loggers of a process: each record becomes one line of JSON (docs/reference/observability.md) in each sink.</summary>
 /// <param name="level">The value of <c>CAVRA_LOG_LEVEL</c>.</param>

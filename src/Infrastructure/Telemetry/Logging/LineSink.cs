@@ -1,7 +1,7 @@
 using System.Buffers;
 using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.Telemetry;
+namespace Cavra.Actors.Telemetry.Logging;
 
 /// <summary>
 /// Writes the lines of a log, many at a time and on a thread of its own: no caller waits for a disk or for the reader of standard output. A line is

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace Cavra.Actors.Telemetry;
+namespace Cavra.Actors.Telemetry.Logging;
 
 /// <summary>
 /// A log file that is always the newest one under its name. At its limit it becomes <c>NAME.1.log</c>, the one before that <c>NAME.2.log</c>, and so

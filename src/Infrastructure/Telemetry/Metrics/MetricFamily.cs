@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 
-namespace Cavra.Actors.Telemetry;
+namespace Cavra.Actors.Telemetry.Metrics;
 
 /// <summary>All series of one name.</summary>
 internal sealed class MetricFamily

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 
-namespace Cavra.Actors.Telemetry;
+namespace Cavra.Actors.Telemetry.Metrics;
 
 /// <summary>
 /// Keeps what the instruments of one host measure and writes it as Prometheus text. Everybody else sees only <see cref="Meter"/>, so that any other

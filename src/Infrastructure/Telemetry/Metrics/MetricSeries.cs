@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Telemetry;
+namespace Cavra.Actors.Telemetry.Metrics;
 
 /// <summary>One line of numbers: a value, or the buckets of a histogram.</summary>
 internal sealed class MetricSeries(double[]? bounds)

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Telemetry;
+namespace Cavra.Actors.Telemetry.Metrics;
 
 /// <summary>Names and labels as Prometheus wants them.</summary>
 internal static class PrometheusText

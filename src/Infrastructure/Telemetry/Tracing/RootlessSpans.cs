@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using OpenTelemetry;
 
-namespace Cavra.Actors.Telemetry;
+namespace Cavra.Actors.Telemetry.Tracing;
 
 /// <summary>Leaves out spans of some sources that belong to no trace yet, and with them all that they contain.</summary>
 internal sealed class RootlessSpans(ImmutableArray<string> sources) : BaseProcessor<Activity>

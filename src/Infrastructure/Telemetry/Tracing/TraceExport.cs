@@ -5,7 +5,7 @@ using OpenTelemetry;
 using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
 
-namespace Cavra.Actors.Telemetry;
+namespace Cavra.Actors.Telemetry.Tracing;
 
 /// <summary>
 /// Sends spans where the standard OpenTelemetry variables say (<c>OTEL_EXPORTER_OTLP_ENDPOINT</c> and the others). Without an address nothing

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Net.Http.Headers;
-using Cavra.Actors.StepConnectors;
-using Cavra.Actors.StepConnectors.Http;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepConnectors.Http;
 
 namespace Cavra.Actors.WorkerAgent.Connectors.Http;
 

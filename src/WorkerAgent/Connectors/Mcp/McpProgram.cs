@@ -1,5 +1,5 @@
-using Cavra.Actors.StepConnectors;
-using Cavra.Actors.StepConnectors.Mcp;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepConnectors.Mcp;
 using ModelContextProtocol;
 using ModelContextProtocol.Client;
 using ModelContextProtocol.Protocol;

@@ -1,6 +1,6 @@
 using System.Data;
 using System.Data.Common;
-using Cavra.Actors.StepConnectors.Sql;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using MySqlConnector;
 
 namespace Cavra.Actors.WorkerAgent.Connectors.Sql;

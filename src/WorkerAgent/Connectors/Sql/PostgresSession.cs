@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
 using System.Data.Common;
 using System.Text.RegularExpressions;
-using Cavra.Actors.StepConnectors.Sql;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Npgsql;
 using NpgsqlTypes;
 

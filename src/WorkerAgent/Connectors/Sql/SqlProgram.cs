@@ -1,6 +1,6 @@
 using System.Data.Common;
-using Cavra.Actors.StepConnectors;
-using Cavra.Actors.StepConnectors.Sql;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
 
 namespace Cavra.Actors.WorkerAgent.Connectors.Sql;
 

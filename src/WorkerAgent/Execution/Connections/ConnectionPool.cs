@@ -1,6 +1,6 @@
 using System.Net;
 using System.Security.Cryptography;
-using Cavra.Actors.StepConnectors;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Egress;
 

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
-using Cavra.Actors.StepConnectors;
+using Cavra.Actors.Policy.Sandbox;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.WorkerAgent.Sandbox;
 using Cavra.Actors.WorkerAgent.Sandbox.Native;
 using Microsoft.Win32.SafeHandles;
@@ -70,7 +71,7 @@ internal sealed class HostConnection : IDisposable
             {
                 using var error = new StreamReader(process.Error);
                 var said = await error.ReadToEndAsync(CancellationToken.None);
-                throw new SandboxException(Actors.Sandbox.SandboxControls.Namespaces, said.Trim());
+                throw new SandboxException(SandboxControls.Namespaces, said.Trim());
             }
 
             connection = new HostConnection(process, launcher.User);

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Cavra.Actors.Sandbox;
+using Cavra.Actors.Policy.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox.Egress;
 

@@ -1,4 +1,4 @@
-using Cavra.Actors.Sandbox;
+using Cavra.Actors.Policy.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox.Probes;
 

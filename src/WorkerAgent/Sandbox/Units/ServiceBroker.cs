@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using Cavra.Actors.StepConnectors.Host;
+using Cavra.Actors.Runbooks.StepConnectors.Host;
 using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Sandbox.Egress;
 

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Cli.Runbooks.Import;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Importers;
+using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.Tests.Runbooks.Import;
 

@@ -1,5 +1,6 @@
-using Cavra.Actors.Cli.Runbooks.Import;
+using Cavra.Actors.Importers;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Cli.Tests.Runbooks.Import;

@@ -1,9 +1,8 @@
 using System.Collections.Concurrent;
+using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Grains.Targets;
-using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Targets;
 using Cavra.Actors.Testing;
 using Cavra.Actors.Workers.Channel;
 using Microsoft.Extensions.DependencyInjection;

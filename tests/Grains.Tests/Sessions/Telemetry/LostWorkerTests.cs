@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Sessions;
 using Microsoft.Extensions.Logging;
 using static Cavra.Actors.Grains.Sessions.SessionGiven;

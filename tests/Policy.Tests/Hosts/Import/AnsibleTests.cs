@@ -1,3 +1,5 @@
+using Cavra.Actors.Importers.Inventories;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Hosts.Import;

@@ -1,3 +1,6 @@
+using Cavra.Actors.Importers.Inventories;
+using Cavra.Actors.Runbooks.Hosts;
+
 namespace Cavra.Actors.Hosts.Import;
 
 /// <summary>Reads small files and writes their hosts on one line each, so that a test shows what a person would expect to see.</summary>

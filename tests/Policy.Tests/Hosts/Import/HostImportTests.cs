@@ -1,3 +1,4 @@
+using Cavra.Actors.Importers.Inventories;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Hosts.Import;

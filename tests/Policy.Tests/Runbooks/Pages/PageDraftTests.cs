@@ -1,3 +1,6 @@
+using Cavra.Actors.Policy.Pages;
+using Cavra.Actors.Runbooks.Model;
+
 namespace Cavra.Actors.Runbooks.Pages;
 
 /// <summary>The page of a night: what worked, with gaps for what differs next time.</summary>

@@ -1,3 +1,5 @@
+using Cavra.Actors.Policy.Pages;
+
 namespace Cavra.Actors.Runbooks.Pages;
 
 /// <summary>

@@ -1,3 +1,6 @@
+using Cavra.Actors.Policy.Pages;
+using Cavra.Actors.Runbooks.Model;
+
 namespace Cavra.Actors.Runbooks.Pages;
 
 /// <summary>A page that becomes a runbook does what its reader would have done, or says what is not clear.</summary>

@@ -1,3 +1,5 @@
+using Cavra.Actors.Runbooks.Model;
+
 namespace Cavra.Actors.Runbooks;
 
 /// <summary>What is wrong with a use is said at its line.</summary>

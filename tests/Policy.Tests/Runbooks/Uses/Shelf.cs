@@ -1,3 +1,6 @@
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Uses;
+
 namespace Cavra.Actors.Runbooks;
 
 /// <summary>Runbooks that others may use. Each is stored as the catalog stores it, so that nothing but its normal form is used.</summary>

@@ -1,7 +1,11 @@
 using Cavra.Actors.Plans;
-using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Runbooks.Uses;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepData;
 
 namespace Cavra.Actors.Runbooks;
 

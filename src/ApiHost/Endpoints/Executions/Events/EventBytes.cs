@@ -6,7 +6,7 @@ using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Executions.Events;
+namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
 /// <summary>An event's envelope as the UTF-8 text that every client gets; written once, shared by all sockets.</summary>
 internal sealed record EventBytes(long Id, byte[] Utf8, bool IsFinal, DateTimeOffset At, string Kind)

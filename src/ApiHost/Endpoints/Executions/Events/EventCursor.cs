@@ -1,6 +1,6 @@
 using Cavra.Actors.Queries;
 
-namespace Cavra.Actors.ApiHost.Executions.Events;
+namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
 /// <summary>
 /// A reader's place in a session's events: from the table until it has caught up, then from the feed. In order, no gap, no duplicate.

@@ -1,6 +1,6 @@
 using System.Net.WebSockets;
 
-namespace Cavra.Actors.ApiHost.Executions.Events;
+namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
 /// <summary>One open event socket: sends what its cursor gives, ignores what the client says, ends for one of the stated reasons.</summary>
 /// <param name="sent">Hears of each event that went out.</param>

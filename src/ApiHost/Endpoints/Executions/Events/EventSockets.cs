@@ -1,15 +1,15 @@
 using System.Net.WebSockets;
-using Cavra.Actors.Accounts;
-using Cavra.Actors.ApiHost.Health;
 using Cavra.Actors.ApiHost.Hosting;
+using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.Clock;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 
-namespace Cavra.Actors.ApiHost.Executions.Events;
+namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
 /// <summary>
 /// <c>WS /ws/executions/{id}</c>. A request from an allowed origin is upgraded; what is wrong is said with a close code

@@ -3,7 +3,7 @@ using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Executions.Events;
+namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
 /// <summary><c>GET /api/v1/executions/{id}/events</c>: a page of stored events, waiting for the first when asked to.</summary>
 internal sealed class ReadEvents(ISessionReader reader, OwnSession own, SessionFeeds feeds, TimeProvider time)

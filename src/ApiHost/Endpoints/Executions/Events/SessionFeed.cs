@@ -2,7 +2,7 @@ using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Executions.Events;
+namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
 /// <summary>
 /// What this host knows of one session's newest events, for all its readers: the last sequence, and a run of envelopes up to it. The session tells

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.ApiHost.Executions.Events;
+namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
 internal sealed partial class SessionFeeds
 {

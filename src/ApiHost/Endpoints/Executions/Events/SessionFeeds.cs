@@ -2,7 +2,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Executions.Events;
+namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
 /// <summary>
 /// The feeds of this host, one per session that anybody reads; each follows its session. Every five seconds quiet feeds are compared with the table

@@ -1,7 +1,7 @@
 using Cavra.Actors.ApiHost.Hosting;
-using Cavra.Actors.ApiHost.Identity;
+using Cavra.Actors.ApiHost.Http.Identity;
 
-namespace Cavra.Actors.ApiHost.Executions.Events;
+namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
 /// <summary>What a socket's opening request says: origin, token, where to resume. A token in the query string is never looked at.</summary>
 internal static class SocketToken

@@ -1,14 +1,16 @@
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Identity;
-using Cavra.Actors.ApiHost.OpenApi;
-using Cavra.Actors.Credentials;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Hosts.Certificates;
+using Cavra.Actors.Credentials.Memory;
+using Cavra.Actors.Credentials.Sealed;
+using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Hosts;
-using Cavra.Actors.Hosts.Certificates;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 
-namespace Cavra.Actors.ApiHost.Hosts.Certificates;
+namespace Cavra.Actors.ApiHost.Endpoints.Hosts.Certificates;
 
 /// <summary><c>/api/v1/host-ca</c>: the SSH CA that hosts of the tenant trust, and its change (docs/guides/hosts.md).</summary>
 internal sealed class HostCaRoutes(SshAuthorities authorities, ILoginSigner signer, IClusterFormat format, IAuditLog audit, TimeProvider time)

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Cli.Demo.Machines;
+namespace Cavra.Actors.Cli.Dev.Demo.Machines;
 
 /// <summary>A host could not be made or removed.</summary>
 /// <param name="code">Stable name of the reason.</param>

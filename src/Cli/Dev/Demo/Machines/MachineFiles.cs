@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Cavra.Actors.Cli.Demo.Machines;
+namespace Cavra.Actors.Cli.Dev.Demo.Machines;
 
 /// <summary>Writes the root folder of a host: all that is its own. Programs come from this machine's /usr, which the host only reads.</summary>
 internal sealed class MachineFiles(string root, MachineSetup setup)

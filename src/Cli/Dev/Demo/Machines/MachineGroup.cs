@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 
-namespace Cavra.Actors.Cli.Demo.Machines;
+namespace Cavra.Actors.Cli.Dev.Demo.Machines;
 
 /// <summary>Hosts on one network whose files lie in one folder.</summary>
 /// <param name="folder">Absolute path; holds a folder for each host, and the key that may log in to all of them.</param>

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Cli.Demo.Machines;
+namespace Cavra.Actors.Cli.Dev.Demo.Machines;
 
 /// <summary>A lock between processes. The kernel releases it when its holder ends.</summary>
 internal static class MachineLock

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Cli.Demo.Machines;
+namespace Cavra.Actors.Cli.Dev.Demo.Machines;
 
 /// <summary>Files with which people log in to the hosts: <c>ssh -F FOLDER/ssh_config web-1</c>.</summary>
 internal static class MachineLogin

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Cli.Demo.Machines;
+namespace Cavra.Actors.Cli.Dev.Demo.Machines;
 
 /// <summary>
 /// A bridge with a /24 of its own, to which hosts are attached. The folder that it belongs to is kept in its alias, so that it is found again

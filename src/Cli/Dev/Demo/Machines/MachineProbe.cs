@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Cavra.Actors.Cli.Demo.Machines;
+namespace Cavra.Actors.Cli.Dev.Demo.Machines;
 
 /// <summary>Asks whether a host's SSH server answers.</summary>
 internal static class MachineProbe

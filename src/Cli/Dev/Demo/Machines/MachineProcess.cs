@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using Cavra.Actors.Installation;
+using Cavra.Actors.Installation.Files;
 
-namespace Cavra.Actors.Cli.Demo.Machines;
+namespace Cavra.Actors.Cli.Dev.Demo.Machines;
 
 /// <summary>
 /// The process that keeps a host's namespaces: <c>unshare</c>, with the host's root folder and address in its command line. Its end is the end of

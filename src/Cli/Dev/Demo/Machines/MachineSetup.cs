@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Cli.Demo.Machines;
+namespace Cavra.Actors.Cli.Dev.Demo.Machines;
 
 /// <summary>What a host is to be.</summary>
 /// <param name="Name">Its host name.</param>

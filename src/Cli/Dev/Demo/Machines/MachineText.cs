@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Cli.Demo.Machines;
+namespace Cavra.Actors.Cli.Dev.Demo.Machines;
 
 /// <summary>The scripts and settings that hosts are given, kept as files beside this one.</summary>
 internal static class MachineText

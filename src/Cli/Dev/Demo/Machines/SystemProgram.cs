@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Cavra.Actors.Cli.Demo.Machines;
+namespace Cavra.Actors.Cli.Dev.Demo.Machines;
 
 /// <summary>Runs the system's own programs, such as <c>ip</c> and <c>ssh-keygen</c>.</summary>
 internal static class SystemProgram

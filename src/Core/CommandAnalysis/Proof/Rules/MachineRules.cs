@@ -1,8 +1,8 @@
-using Cavra.Actors.Commands.Reading;
-using static Cavra.Actors.Commands.Proof.ProgramRule;
-using static Cavra.Actors.Commands.Proof.ProgramRules;
+using Cavra.Actors.CommandAnalysis.Reading;
+using static Cavra.Actors.CommandAnalysis.Proof.ProgramRule;
+using static Cavra.Actors.CommandAnalysis.Proof.ProgramRules;
 
-namespace Cavra.Actors.Commands.Proof.Rules;
+namespace Cavra.Actors.CommandAnalysis.Proof.Rules;
 
 /// <summary>Proof rules for programs that show the state of a machine, and for wrappers.</summary>
 internal static class MachineRules

@@ -1,10 +1,9 @@
-using Cavra.Actors.Commands.Reading;
-using Cavra.Actors.Commands.Sql;
+using Cavra.Actors.CommandAnalysis.Reading;
+using Cavra.Actors.CommandAnalysis.Sql;
+using static Cavra.Actors.CommandAnalysis.Proof.ProgramRule;
+using static Cavra.Actors.CommandAnalysis.Proof.ProgramRules;
 
-using static Cavra.Actors.Commands.Proof.ProgramRule;
-using static Cavra.Actors.Commands.Proof.ProgramRules;
-
-namespace Cavra.Actors.Commands.Proof.Rules;
+namespace Cavra.Actors.CommandAnalysis.Proof.Rules;
 
 /// <summary>Proof rules for clients of databases, clusters, container engines and repositories. Each subcommand has its own options.</summary>
 internal static class ServiceRules

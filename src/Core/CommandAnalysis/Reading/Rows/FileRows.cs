@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands.Reading.Rows;
+namespace Cavra.Actors.CommandAnalysis.Reading.Rows;
 
 /// <summary>Programs that show texts, files and folders.</summary>
 internal static class FileRows

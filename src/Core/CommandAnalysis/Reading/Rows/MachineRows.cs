@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands.Reading.Rows;
+namespace Cavra.Actors.CommandAnalysis.Reading.Rows;
 
 /// <summary>Programs that show the state of a machine: processes, memory, disks, users, packages, services, logs.</summary>
 internal static class MachineRows

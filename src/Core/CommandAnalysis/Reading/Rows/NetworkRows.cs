@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Commands.Reading.Rows;
+namespace Cavra.Actors.CommandAnalysis.Reading.Rows;
 
 /// <summary>Programs that show the network, and those that ask other machines.</summary>
 internal static class NetworkRows

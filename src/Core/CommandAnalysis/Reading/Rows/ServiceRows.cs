@@ -1,6 +1,6 @@
-using Cavra.Actors.Commands.Sql;
+using Cavra.Actors.CommandAnalysis.Sql;
 
-namespace Cavra.Actors.Commands.Reading.Rows;
+namespace Cavra.Actors.CommandAnalysis.Reading.Rows;
 
 /// <summary>Clients of databases, clusters, containers and repositories.</summary>
 internal static class ServiceRows

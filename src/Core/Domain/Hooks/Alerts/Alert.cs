@@ -1,8 +1,9 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
+using Cavra.Actors.Hooks;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Hooks;
+namespace Cavra.Actors.Domain.Hooks.Alerts;
 
 /// <summary>An alert of any source in one shape, which the rules of hooks look at.</summary>
 public sealed record Alert

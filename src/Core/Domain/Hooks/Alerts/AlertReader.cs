@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Hooks;
+using Cavra.Actors.Hooks;
+
+namespace Cavra.Actors.Domain.Hooks.Alerts;
 
 /// <summary>The alerts of a delivery, or why its body is none of its source.</summary>
 /// <param name="Alerts">Empty also for events that are about no alert, such as a test from the source's settings.</param>

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Hooks;
 
-namespace Cavra.Actors.Hooks;
+namespace Cavra.Actors.Domain.Hooks.Alerts;
 
 /// <summary>
 /// Any JSON object, or a list of them. Members that an alert should have are taken by their names: <c>fingerprint</c> or <c>id</c>, <c>status</c>,

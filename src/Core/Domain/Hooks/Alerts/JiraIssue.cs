@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Hooks;
+using Cavra.Actors.Hooks;
+
+namespace Cavra.Actors.Domain.Hooks.Alerts;
 
 /// <summary>An issue of Jira's webhooks. An issue in a status of the category "done" is resolved.</summary>
 internal static class JiraIssue

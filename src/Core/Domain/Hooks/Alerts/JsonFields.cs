@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 
-namespace Cavra.Actors.Hooks;
+namespace Cavra.Actors.Domain.Hooks.Alerts;
 
 /// <summary>Looks into what others send: whatever is absent or of another kind is null.</summary>
 internal static class JsonFields

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Hooks;
+using Cavra.Actors.Hooks;
+
+namespace Cavra.Actors.Domain.Hooks.Alerts;
 
 /// <summary>An action on an alert, as Opsgenie's webhook integration sends it.</summary>
 internal static class OpsgenieAction

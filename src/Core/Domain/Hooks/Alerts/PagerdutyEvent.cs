@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Hooks;
+using Cavra.Actors.Hooks;
+
+namespace Cavra.Actors.Domain.Hooks.Alerts;
 
 /// <summary>An event of PagerDuty's webhooks, version 3. Only those of incidents are about an alert.</summary>
 internal static class PagerdutyEvent

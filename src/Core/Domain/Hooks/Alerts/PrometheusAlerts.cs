@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
+using Cavra.Actors.Hooks;
 
-namespace Cavra.Actors.Hooks;
+namespace Cavra.Actors.Domain.Hooks.Alerts;
 
 /// <summary>The webhooks of Alertmanager and of Grafana, which has the same shape and more: a group of alerts.</summary>
 internal static class PrometheusAlerts

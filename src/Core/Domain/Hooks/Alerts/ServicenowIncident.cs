@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Hooks;
+using Cavra.Actors.Hooks;
+
+namespace Cavra.Actors.Domain.Hooks.Alerts;
 
 /// <summary>
 /// A record of ServiceNow's incident table with the table's own field names, alone or as <c>result</c> or <c>record</c>. Reference fields may be

@@ -1,7 +1,8 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Cavra.Actors.Hooks;
 
-namespace Cavra.Actors.Hooks;
+namespace Cavra.Actors.Domain.Hooks.Rules;
 
 /// <summary>A condition, ready to be tried on many alerts.</summary>
 internal sealed class HookConditionTest

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 
-namespace Cavra.Actors.Hooks;
+namespace Cavra.Actors.Domain.Hooks.Rules;
 
 /// <summary>
 /// The value that a rule gives an input: texts in it are templates, everything else stands as it is. A text that is one pointer alone takes the

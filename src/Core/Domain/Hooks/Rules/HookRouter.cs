@@ -1,6 +1,8 @@
+using Cavra.Actors.Domain.Hooks.Alerts;
+using Cavra.Actors.Hooks;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Hooks;
+namespace Cavra.Actors.Domain.Hooks.Rules;
 
 /// <summary>
 /// Applies a hook's rules. The first one that fits an alert counts; later ones that fit as well are named in the record. When rules that fit name

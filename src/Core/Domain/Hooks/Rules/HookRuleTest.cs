@@ -1,9 +1,10 @@
 using System.Collections.Frozen;
 using System.Text.Json.Nodes;
+using Cavra.Actors.Hooks;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Hooks;
+namespace Cavra.Actors.Domain.Hooks.Rules;
 
 /// <summary>A rule, ready to be tried on many alerts.</summary>
 internal sealed class HookRuleTest

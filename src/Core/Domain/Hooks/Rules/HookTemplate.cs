@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 
-namespace Cavra.Actors.Hooks;
+namespace Cavra.Actors.Domain.Hooks.Rules;
 
 /// <summary>
 /// A text with places for values of an alert: <c>{{/labels/alertname}}</c> by a JSON pointer, <c>{{host}}</c> by a named group of one of the rule's

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 
-namespace Cavra.Actors.Hooks;
+namespace Cavra.Actors.Domain.Hooks.Rules;
 
 /// <summary>JSON pointers (RFC 6901).</summary>
 internal static class JsonPointer

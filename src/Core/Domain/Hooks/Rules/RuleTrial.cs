@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Hooks;
+using Cavra.Actors.Hooks;
+
+namespace Cavra.Actors.Domain.Hooks.Rules;
 
 /// <summary>Whether a rule fits an alert.</summary>
 /// <param name="Rule">The rule's name.</param>

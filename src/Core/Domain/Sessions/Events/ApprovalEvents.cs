@@ -2,8 +2,9 @@ using System.Text.Json.Serialization;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Events;
 
 /// <summary>What every approval event says of its gate.</summary>
 internal abstract record GateEvent : MovingEvent

@@ -1,9 +1,10 @@
 using System.Text.Json.Serialization;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Events;
 
 /// <summary>A worker was chosen and must acknowledge by <see cref="AckBy"/>.</summary>
 internal sealed record SessionAssigned : ReasonedEvent

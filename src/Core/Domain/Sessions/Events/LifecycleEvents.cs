@@ -1,7 +1,8 @@
 using System.Text.Json.Serialization;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Events;
 
 /// <summary>The first event, with everything that never changes. The plan is stored once by its digest.</summary>
 internal sealed record SessionCreated : SessionEvent

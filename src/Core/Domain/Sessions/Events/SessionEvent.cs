@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Events;
 
 /// <summary>
 /// Something that happened to a session: one record per event type of the API. The properties that are not ignored are its payload on the

@@ -3,9 +3,10 @@ using System.Text.Encodings.Web;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Cavra.Actors.Journal;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Events;
 
 /// <summary>Events to and from the JSON text that is hashed and stored.</summary>
 internal static class SessionEventJson

@@ -1,8 +1,9 @@
 using System.Text.Json.Serialization;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Events;
 
 /// <summary>The values from earlier steps are known: they are part of what runs and is approved.</summary>
 internal sealed record StepFilled : SessionEvent

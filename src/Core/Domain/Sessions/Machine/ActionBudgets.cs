@@ -1,7 +1,8 @@
 using Cavra.Actors.Policy;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>How often a target may be acted on before a human has to agree (<c>action_budget</c>).</summary>
 internal static class ActionBudgets

@@ -1,7 +1,8 @@
+using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>What the machine answers.</summary>
 internal abstract record Decision

@@ -1,10 +1,12 @@
 using System.Security.Cryptography;
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Plans;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>Which gates a session needs, and to what an approval is bound.</summary>
 internal static class Gates

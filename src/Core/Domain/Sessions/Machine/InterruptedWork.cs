@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Sessions;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>What is known about a worker that was lost while it ran a step.</summary>
 internal enum LossEvidence

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Sessions;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>What is said of a step whose worker was lost, until that worker tells how it ended.</summary>
 internal static class LossWords

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Sessions;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>In plain words, what a pause lets end, what it keeps from beginning, and what it leaves.</summary>
 internal static class PauseWords

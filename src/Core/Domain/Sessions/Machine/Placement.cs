@@ -1,6 +1,8 @@
+using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>How far a session is with having a worker.</summary>
 internal enum PlacementKind

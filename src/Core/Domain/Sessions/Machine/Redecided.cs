@@ -1,8 +1,9 @@
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Requirements;
-using Cavra.Actors.StepData;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.StepData;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>
 /// Steps that are still to run, judged again when the policy data changed after the plan was made. What people agreed to stays what they

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Sessions;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>What is said once every rollback has run: which steps were rolled back, what of the others stays, and what nobody knows.</summary>
 internal static class RollbackWords

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Sessions;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>Which steps can be taken back: those that may have acted and say how, last first.</summary>
 internal static class Rollbacks

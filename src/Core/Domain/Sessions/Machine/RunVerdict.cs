@@ -1,7 +1,8 @@
-using Cavra.Actors.StepData;
+using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>What a worker's result means: its outcome, and the reason when it is not a good one.</summary>
 internal sealed record RunVerdict(StepOutcome Outcome, StepReason? Reason)

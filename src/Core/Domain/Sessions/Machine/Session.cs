@@ -1,7 +1,8 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>
 /// A session's whole state: the fold of its events over its plan. Immutable; nothing in it comes from anywhere else, so a replay gives the same.

@@ -1,7 +1,9 @@
 using Cavra.Actors.Approvals;
-using Cavra.Actors.Plans;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 internal static partial class SessionFold
 {

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Sessions;
+using Cavra.Actors.Domain.Sessions.Events;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 internal static partial class SessionFold
 {

@@ -1,4 +1,7 @@
-namespace Cavra.Actors.Sessions;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 internal static partial class SessionFold
 {

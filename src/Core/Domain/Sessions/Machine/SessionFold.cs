@@ -1,7 +1,9 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>What each event does to the state. No decisions: whatever was decided stands in the event.</summary>
 internal static partial class SessionFold

@@ -1,9 +1,10 @@
 using Cavra.Actors.Dispatch;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Plans;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>What a session sends to others, made from its state alone: the same state gives the same message, so a repeat is recognised.</summary>
 internal static class SessionFrames

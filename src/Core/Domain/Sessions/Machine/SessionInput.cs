@@ -1,10 +1,12 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Targets;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>What can come to a session.</summary>
 internal abstract record SessionInput

@@ -1,8 +1,10 @@
+using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 internal static partial class SessionMachine
 {

@@ -1,9 +1,11 @@
 using Cavra.Actors.ChangeRecords;
+using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Requirements;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>What was looked up just now to check the ticket's change record before the first change. It is never stored or reused.</summary>
 /// <param name="Record">The record, or why it cannot be read.</param>

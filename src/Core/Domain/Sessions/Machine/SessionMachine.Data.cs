@@ -1,7 +1,9 @@
-using Cavra.Actors.Policy;
-using Cavra.Actors.StepData;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 internal static partial class SessionMachine
 {

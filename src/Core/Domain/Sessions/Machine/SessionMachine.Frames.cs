@@ -1,9 +1,11 @@
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 internal static partial class SessionMachine
 {

@@ -1,9 +1,11 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 internal static partial class SessionMachine
 {

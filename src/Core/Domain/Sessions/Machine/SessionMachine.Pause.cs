@@ -1,4 +1,7 @@
-namespace Cavra.Actors.Sessions;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>Pauses: at once where nothing runs, else after what has begun, or after that was ended.</summary>
 internal static partial class SessionMachine

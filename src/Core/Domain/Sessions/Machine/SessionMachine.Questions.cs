@@ -1,9 +1,11 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Identity;
-using Cavra.Actors.StepData;
+using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>Manual steps: the run pauses with a question, and an answer takes the place of a worker's result.</summary>
 internal static partial class SessionMachine

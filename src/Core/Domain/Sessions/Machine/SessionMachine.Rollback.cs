@@ -1,7 +1,9 @@
+using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 internal static partial class SessionMachine
 {

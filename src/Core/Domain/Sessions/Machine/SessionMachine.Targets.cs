@@ -1,6 +1,8 @@
+using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 internal static partial class SessionMachine
 {

@@ -1,12 +1,14 @@
 using System.Diagnostics;
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
-using static Cavra.Actors.Sessions.SessionInput;
+using static Cavra.Actors.Domain.Sessions.Machine.SessionInput;
 using static Cavra.Actors.Sessions.SessionState;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>
 /// Decides what an input does to a session: pure, without clock, ids or I/O. Every pair of state and input stands in <see cref="Route"/>; a test
@@ -108,7 +110,7 @@ internal static partial class SessionMachine
     private static Decision Create(CreateSession create, DecisionContext decisionContext)
     {
         var plan = create.Plan;
-        if (plan.Steps.FirstOrDefault(s => s.Omitted is null && s.Decision.Verdict == Policy.Verdict.Deny) is { } denied)
+        if (plan.Steps.FirstOrDefault(s => s.Omitted is null && s.Decision.Verdict == Cavra.Actors.Policy.Verdict.Deny) is { } denied)
         {
             var refusal = Refusal.Of("policy_denied", $"step {denied.Number} ({denied.Name}): {denied.Decision.Reason}");
             return new Decision.Refused(refusal with { Rules = denied.Decision.Rules });

@@ -1,7 +1,8 @@
 using Cavra.Actors.Identity;
-using Cavra.Actors.StepConnectors;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>A run that may still act although the session has lost sight of it: until then its worker has killed it by its own clock.</summary>
 internal sealed record OrphanRun(RunKey Key, WorkerId Worker, DateTimeOffset Until);

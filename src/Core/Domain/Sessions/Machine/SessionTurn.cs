@@ -1,7 +1,8 @@
-using Cavra.Actors.Expressions;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>One decision in the making: events so far, and the session after them.</summary>
 internal sealed class SessionTurn(Session session, DecisionContext decisionContext)

@@ -1,9 +1,11 @@
-using Cavra.Actors.Expressions;
-using Cavra.Actors.Plans;
-using Cavra.Actors.StepData;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Expressions;
+using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>What steps know of each other.</summary>
 internal static class StepDataFold

@@ -1,8 +1,9 @@
 using System.Collections.Frozen;
 using System.IO.Enumeration;
 using System.Text.RegularExpressions;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>
 /// Finds the files that a step's commands name. Only names count, not directories or machines, so a match errs on the safe side. A file that a

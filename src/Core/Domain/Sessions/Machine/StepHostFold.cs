@@ -1,6 +1,8 @@
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>What a step's events say of its hosts, and on which of them it runs next.</summary>
 internal static class StepHostFold

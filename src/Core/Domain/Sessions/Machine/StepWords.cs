@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>Steps by their numbers, as people read them.</summary>
 internal static class StepWords

@@ -1,6 +1,7 @@
-using Cavra.Actors.StepData;
+using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>Traces an answer through a plan, so that the person who gave it does not also approve a command that derives from it.</summary>
 internal static class SuppliedValues

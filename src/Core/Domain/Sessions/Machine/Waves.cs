@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Sessions;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>
 /// Steps that are done for some hosts, then for the next ones (ADR 27): a host on which one of them failed is left out of the others, until too

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.Sessions;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Views;
 
 /// <summary>The alert's record in notices, by which connectors find where to write results.</summary>
 internal static class AlertRecords

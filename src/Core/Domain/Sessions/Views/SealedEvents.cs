@@ -1,6 +1,8 @@
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Journal;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Views;
 
 /// <summary>Events as they are stored: numbered, and each hashed after the one before.</summary>
 internal static class SealedEvents

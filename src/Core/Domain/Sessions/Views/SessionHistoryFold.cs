@@ -1,6 +1,10 @@
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Journal;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Views;
 
 /// <summary>Rebuilds a session from what is stored: for the grain's activation and for readers that ask how it was (<c>at=</c>).</summary>
 public static class SessionHistoryFold

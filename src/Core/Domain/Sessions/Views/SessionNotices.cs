@@ -1,10 +1,13 @@
 using System.Buffers;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Sessions.Events;
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Views;
 
 /// <summary>What goes along with a turn's events: rows for connectors and the audit.</summary>
 internal static class SessionNotices

@@ -1,6 +1,8 @@
-using Cavra.Actors.Journal;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Views;
 
 /// <summary>The read rows that one turn changes: worked out from the state before and after.</summary>
 internal static class SessionRows

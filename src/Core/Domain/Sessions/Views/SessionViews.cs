@@ -1,6 +1,8 @@
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Views;
 
 /// <summary>The session of the API, made from the state.</summary>
 internal static class SessionViews
@@ -62,7 +64,7 @@ internal static class SessionViews
     }
 
     /// <summary>The worker that has the session, or, after its end, had it last.</summary>
-    public static Identity.WorkerId? ShownWorker(Session session) =>
+    public static Cavra.Actors.Identity.WorkerId? ShownWorker(Session session) =>
         session.Placement.HasWorker ? session.Placement.Worker : session.Ended ? session.Former?.Placement.Worker : null;
 
     /// <summary>Attempts that were begun or asked for: 0 for a step that was not reached.</summary>

@@ -1,7 +1,9 @@
-using Cavra.Actors.Journal;
-using Cavra.Actors.Plans;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Views;
 
 /// <summary>A step as people see it in a run: what was planned, and what became of it.</summary>
 public static class StepViews

@@ -1,8 +1,10 @@
 using Cavra.Actors.Dispatch;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Views;
 
 /// <summary>In plain words, what a session waits for.</summary>
 internal static class Waiting

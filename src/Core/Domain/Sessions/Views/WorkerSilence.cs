@@ -1,7 +1,8 @@
+using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.Sessions;
+namespace Cavra.Actors.Domain.Sessions.Views;
 
 /// <summary>In plain words, that the worker of a running command is silent, and what happens when it stays so.</summary>
 internal static class WorkerSilence

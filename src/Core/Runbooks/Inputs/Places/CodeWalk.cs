@@ -1,8 +1,8 @@
 using System.Buffers;
-using Cavra.Actors.Commands;
-using Cavra.Actors.Commands.Code;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Code;
 
-namespace Cavra.Actors.Inputs.Places;
+namespace Cavra.Actors.Runbooks.Inputs.Places;
 
 /// <summary>
 /// Follows the templates of a command through everything that reads its words: the shell of ssh, the shell in that shell, the SQL in there. Each

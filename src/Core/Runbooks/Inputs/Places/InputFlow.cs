@@ -1,6 +1,6 @@
-using Cavra.Actors.Commands;
+using Cavra.Actors.CommandAnalysis;
 
-namespace Cavra.Actors.Inputs.Places;
+namespace Cavra.Actors.Runbooks.Inputs.Places;
 
 /// <summary>
 /// Which variables of a script may hold an input's value: set from a template, from such a variable, or from a command that was given one. What a

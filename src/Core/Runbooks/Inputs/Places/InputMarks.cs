@@ -1,6 +1,6 @@
-using Cavra.Actors.Commands;
+using Cavra.Actors.CommandAnalysis;
 
-namespace Cavra.Actors.Inputs.Places;
+namespace Cavra.Actors.Runbooks.Inputs.Places;
 
 /// <summary>
 /// Puts one character of the private use area in place of each template, so that readers of code carry it along like any other text.

@@ -1,6 +1,6 @@
-using Cavra.Actors.Commands;
+using Cavra.Actors.CommandAnalysis;
 
-namespace Cavra.Actors.Inputs.Places;
+namespace Cavra.Actors.Runbooks.Inputs.Places;
 
 /// <summary>Finds for every template of a command how a value has to be written there, or why none can be.</summary>
 internal static class InputPlaces

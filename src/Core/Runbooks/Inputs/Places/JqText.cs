@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Inputs.Places;
+namespace Cavra.Actors.Runbooks.Inputs.Places;
 
 /// <summary>Finds the strings of a jq program.</summary>
 internal static class JqText

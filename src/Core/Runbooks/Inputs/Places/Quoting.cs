@@ -1,8 +1,8 @@
-using Cavra.Actors.Commands;
-using Cavra.Actors.Commands.Code;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Code;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.Inputs.Places;
+namespace Cavra.Actors.Runbooks.Inputs.Places;
 
 /// <summary>The quoting rules: how a value is written inside code so that it stays data there.</summary>
 internal static class Quoting

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Inputs.Places;
+namespace Cavra.Actors.Runbooks.Inputs.Places;
 
 /// <summary>Finds the replacements of <c>s</c> commands in a program of sed, the one place where a value can be quoted.</summary>
 internal static class SedText

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.Inputs.Places;
+namespace Cavra.Actors.Runbooks.Inputs.Places;
 
 /// <summary>Finds the quotes around a position in SQL.</summary>
 internal static class SqlText

@@ -1,6 +1,6 @@
-using Cavra.Actors.Commands.Code;
+using Cavra.Actors.CommandAnalysis.Code;
 
-namespace Cavra.Actors.Inputs.Places;
+namespace Cavra.Actors.Runbooks.Inputs.Places;
 
 /// <summary>One template of a command and what reads the text around it.</summary>
 /// <param name="name">The input.</param>

@@ -1,9 +1,9 @@
-using Cavra.Actors.Inputs;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors.Ssh;
 
-namespace Cavra.Actors.StepConnectors.Ansible;
+namespace Cavra.Actors.Runbooks.StepConnectors.Ansible;
 
 /// <summary>
 /// A playbook as its author wrote it, run by the worker's Ansible on the step's hosts: one process for as many of them as may run at once. The folder

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Cavra.Actors.StepConnectors.Ansible;
+namespace Cavra.Actors.Runbooks.StepConnectors.Ansible;
 
 /// <summary>
 /// The command of a step with <c>connector: ansible</c>, taken apart: playbooks of the step's folder, and the options of <c>ansible-playbook</c> that

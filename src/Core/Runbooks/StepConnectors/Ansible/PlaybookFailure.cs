@@ -1,8 +1,8 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors.Ssh;
 
-namespace Cavra.Actors.StepConnectors.Ansible;
+namespace Cavra.Actors.Runbooks.StepConnectors.Ansible;
 
 /// <summary>Why a playbook did not run on a host, or on none: one line for people, with the place in the file.</summary>
 internal static partial class PlaybookFailure

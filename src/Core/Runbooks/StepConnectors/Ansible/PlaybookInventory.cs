@@ -1,7 +1,7 @@
-using Cavra.Actors.Hosts;
+using Cavra.Actors.Runbooks.Hosts;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.StepConnectors.Ansible;
+namespace Cavra.Actors.Runbooks.StepConnectors.Ansible;
 
 /// <summary>
 /// The hosts of a step, and those that it knows of, as an Ansible inventory. Groups are the words of the labels <c>group</c> and <c>role</c>, and

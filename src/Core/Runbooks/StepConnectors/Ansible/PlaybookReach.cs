@@ -1,7 +1,7 @@
+using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors.Ssh;
 
-namespace Cavra.Actors.StepConnectors.Ansible;
+namespace Cavra.Actors.Runbooks.StepConnectors.Ansible;
 
 /// <summary>
 /// Determines what one run of a playbook can connect to. That is never more than the step's hosts, which requirements and locks see. The worker

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.StepConnectors.Command;
+namespace Cavra.Actors.Runbooks.StepConnectors.Command;
 
 /// <summary>The command runs on the worker in a private sandbox.</summary>
 public sealed class CommandConnector : StepConnector

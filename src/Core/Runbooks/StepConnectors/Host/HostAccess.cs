@@ -1,4 +1,4 @@
-namespace Cavra.Actors.StepConnectors.Host;
+namespace Cavra.Actors.Runbooks.StepConnectors.Host;
 
 /// <summary>What steps with <c>connector: host</c> may do with the worker's own machine.</summary>
 public enum HostAccess

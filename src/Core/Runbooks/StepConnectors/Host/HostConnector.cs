@@ -1,7 +1,7 @@
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.StepConnectors.Host;
+namespace Cavra.Actors.Runbooks.StepConnectors.Host;
 
 /// <summary>The command runs on the worker and sees its real machine: disks, processes, logs, read-only but for what <c>writable</c> names.</summary>
 public sealed class HostConnector : StepConnector

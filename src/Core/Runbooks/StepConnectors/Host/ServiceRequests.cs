@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 
-namespace Cavra.Actors.StepConnectors.Host;
+namespace Cavra.Actors.Runbooks.StepConnectors.Host;
 
 /// <summary>
 /// Which calls of <c>systemctl</c> a step may make on its worker's machine: every one that only reads, and the changing ones for exactly the units

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.StepConnectors.Host;
+namespace Cavra.Actors.Runbooks.StepConnectors.Host;
 
 /// <summary>Names of the service manager's units.</summary>
 public static class ServiceUnits

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.StepConnectors.Http;
+namespace Cavra.Actors.Runbooks.StepConnectors.Http;
 
 /// <summary>
 /// The command of a step with <c>connector: http</c>, taken apart: <c>METHOD URL ["Name: value"...] [--json TEXT] [--status 200-299] [--token

@@ -1,8 +1,8 @@
-using Cavra.Actors.Inputs;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.StepConnectors.Http;
+namespace Cavra.Actors.Runbooks.StepConnectors.Http;
 
 /// <summary>One request to a service; its status decides, and <c>expect</c> looks at the body.</summary>
 public sealed class HttpConnector : ServiceConnector

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.StepConnectors.Mcp;
+namespace Cavra.Actors.Runbooks.StepConnectors.Mcp;
 
 /// <summary>
 /// The command of a step with <c>connector: mcp</c>, taken apart: <c>ADDRESS TOOL --definition DIGEST [--json TEXT] [--token VARIABLE]

@@ -1,8 +1,8 @@
-using Cavra.Actors.Inputs;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.StepConnectors.Mcp;
+namespace Cavra.Actors.Runbooks.StepConnectors.Mcp;
 
 /// <summary>
 /// One call of a tool that a Model Context Protocol server offers. Policy sees the tool and its arguments, and an approval binds them with the tool's

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 
-namespace Cavra.Actors.StepConnectors.Mcp;
+namespace Cavra.Actors.Runbooks.StepConnectors.Mcp;
 
 /// <summary>
 /// What a tool says of itself, as one digest: its name, description and the schema of its arguments. A runbook names it, so that an approval is for

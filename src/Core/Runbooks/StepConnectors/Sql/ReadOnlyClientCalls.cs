@@ -1,8 +1,8 @@
-using Cavra.Actors.Commands;
-using Cavra.Actors.Commands.Sql;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Sql;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.StepConnectors.Sql;
+namespace Cavra.Actors.Runbooks.StepConnectors.Sql;
 
 /// <summary>
 /// Rewrites the psql, mysql and sqlite3 calls of a read-only step so that the database refuses writes, such as those hidden in a view.

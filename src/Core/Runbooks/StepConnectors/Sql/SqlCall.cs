@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Commands.Sql;
+using Cavra.Actors.CommandAnalysis.Sql;
 
-namespace Cavra.Actors.StepConnectors.Sql;
+namespace Cavra.Actors.Runbooks.StepConnectors.Sql;
 
 /// <summary>A statement with the values that are bound to it, never spliced into its text.</summary>
 public sealed record SqlStatement(string Text, ImmutableArray<string> Values);

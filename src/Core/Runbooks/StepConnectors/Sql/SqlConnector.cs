@@ -1,8 +1,8 @@
-using Cavra.Actors.Inputs;
-using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.StepConnectors.Sql;
+namespace Cavra.Actors.Runbooks.StepConnectors.Sql;
 
 /// <summary>Statements for a PostgreSQL, MySQL or MariaDB, with bound values.</summary>
 public sealed class SqlConnector : ClientConnector

@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
-using Cavra.Actors.Inputs;
+using Cavra.Actors.Runbooks.Inputs;
 
-namespace Cavra.Actors.StepConnectors.Sql;
+namespace Cavra.Actors.Runbooks.StepConnectors.Sql;
 
 /// <summary>How a connection is encrypted, with the meaning that libpq gives <c>sslmode</c>.</summary>
 public enum TlsMode

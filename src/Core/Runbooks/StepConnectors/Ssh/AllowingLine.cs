@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.StepConnectors.Ssh;
+namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
 /// <summary>The line of a host's sudoers or doas.conf that allows exactly one command, and nothing beside it.</summary>
 public static class AllowingLine

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.StepConnectors.Ssh;
+namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
 /// <summary>
 /// What a host runs for a login by certificate. sshd starts the launcher that stands in the certificate, and this one only runs a script whose

@@ -1,7 +1,7 @@
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.StepConnectors.Ssh;
+namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
 /// <summary>How a command gets another account on its host: by sudo or doas, without a terminal.</summary>
 /// <param name="Account">The account that it gets.</param>

@@ -1,6 +1,6 @@
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.StepConnectors.Ssh;
+namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
 /// <summary>What a host says that does not let an account act as another one.</summary>
 internal static class BecomeRefusal

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.StepConnectors.Ssh;
+namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
 /// <summary>
 /// The part of a host's script that gives exact words to sudo or doas. Such a command cannot be ended like others: the account that logs in may not

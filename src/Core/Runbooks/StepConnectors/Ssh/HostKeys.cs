@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.StepConnectors.Ssh;
+namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
 /// <summary>What the OpenSSH client says of a host key that it does not accept.</summary>
 internal static partial class HostKeys

@@ -1,7 +1,7 @@
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.StepConnectors.Ssh;
+namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
 /// <summary>
 /// The command by which a host shows the files that a step keeps: it lists them, or sends the one that a variable names. So it is one script for all

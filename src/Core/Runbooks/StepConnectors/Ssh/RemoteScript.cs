@@ -1,8 +1,8 @@
-using Cavra.Actors.Commands;
+using Cavra.Actors.CommandAnalysis;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.StepConnectors.Ssh;
+namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
 /// <summary>
 /// What the remote <c>/bin/sh</c> reads. It is one compound command, so that the shell has read all of it before anything runs. Standard input stays

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Cavra.Actors.StepConnectors.Ssh;
+namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
 /// <summary>What was said of a login that failed: lines of the OpenSSH client between those of the server, its banners and messages of PAM.</summary>
 internal static partial class ServerWords

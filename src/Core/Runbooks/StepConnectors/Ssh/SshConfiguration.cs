@@ -1,6 +1,6 @@
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.StepConnectors.Ssh;
+namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
 /// <summary>The files that the OpenSSH client reads for one host: nothing of the worker's own configuration counts.</summary>
 public static class SshConfiguration

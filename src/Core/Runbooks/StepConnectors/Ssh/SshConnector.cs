@@ -1,9 +1,8 @@
-using Cavra.Actors.Commands;
-using Cavra.Actors.Policy;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.StepConnectors.Sql;
 
-namespace Cavra.Actors.StepConnectors.Ssh;
+namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
 /// <summary>
 /// The command runs on hosts of the inventory, by the OpenSSH client in the sandbox of the step's profile. The client hands the remote shell one

@@ -1,4 +1,4 @@
-namespace Cavra.Actors.StepConnectors.Ssh;
+namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
 /// <summary>Builds the shell code that calls the functions in <c>sudo.sh</c>.</summary>
 internal static class SudoScript

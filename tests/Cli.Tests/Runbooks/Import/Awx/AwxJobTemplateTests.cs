@@ -1,6 +1,6 @@
-using Cavra.Actors.Cli.Runbooks.Import.Awx;
-using Cavra.Actors.Hosts.Import;
-using Cavra.Actors.StepConnectors.Ansible;
+using Cavra.Actors.Importers.Awx;
+using Cavra.Actors.Importers.Inventories;
+using Cavra.Actors.Runbooks.StepConnectors.Ansible;
 
 namespace Cavra.Actors.Cli.Tests.Runbooks.Import.Awx;
 

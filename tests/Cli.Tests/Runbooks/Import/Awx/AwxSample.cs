@@ -1,5 +1,5 @@
-using Cavra.Actors.Cli.Runbooks.Import;
-using Cavra.Actors.Cli.Runbooks.Import.Awx;
+using Cavra.Actors.Importers;
+using Cavra.Actors.Importers.Awx;
 
 namespace Cavra.Actors.Cli.Tests.Runbooks.Import.Awx;
 

@@ -1,8 +1,8 @@
 using System.Text.RegularExpressions;
-using Cavra.Actors.Cli.Runbooks.Import.Awx;
-using Cavra.Actors.Inputs;
+using Cavra.Actors.Importers.Awx;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.StepConnectors.Ansible;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.StepConnectors.Ansible;
 using FsCheck;
 using FsCheck.Fluent;
 

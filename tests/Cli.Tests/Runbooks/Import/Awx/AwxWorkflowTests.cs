@@ -1,5 +1,5 @@
-using Cavra.Actors.Cli.Runbooks.Import;
 using Cavra.Actors.Cli.Tests.StandIn;
+using Cavra.Actors.Importers;
 
 namespace Cavra.Actors.Cli.Tests.Runbooks.Import.Awx;
 

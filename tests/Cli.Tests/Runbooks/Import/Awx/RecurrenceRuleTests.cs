@@ -1,5 +1,6 @@
-using Cavra.Actors.Cli.Runbooks.Import.Awx;
+using Cavra.Actors.Domain.Schedules;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Importers.Awx;
 using Cavra.Actors.Schedules;
 
 namespace Cavra.Actors.Cli.Tests.Runbooks.Import.Awx;
