@@ -8,6 +8,9 @@ namespace Cavra.Actors.Grains.Cluster;
 /// <summary>How a scripted step goes.</summary>
 internal sealed record Scripted(double Seconds = 0.1, StepOutcome Outcome = StepOutcome.Succeeded, StepReason? Reason = null, int Output = 0)
 {
+    /// <summary>The results that the worker reports for individual hosts, after the output.</summary>
+    public ImmutableArray<HostProgress> Hosts { get; init; } = [];
+
     public static Scripted Fails(double seconds = 0.1) => new(seconds, StepOutcome.Failed, StepReason.ExitCode);
 }
 
@@ -153,7 +156,7 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
         ExitCode = how.Outcome == StepOutcome.Succeeded ? 0 : how.Reason == StepReason.ExitCode ? 1 : null,
         Reason = how.Reason,
         ExecutionMs = (long)(how.Seconds * 1000),
-        LastStreamSeq = how.Output,
+        LastStreamSeq = how.Output + (how.Hosts.IsEmpty ? 0 : 1),
     };
 
     private IAgentWorker Grain => cluster.Host.GetGrain<IAgentWorker>(id.Value);
@@ -237,20 +240,9 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
             }
         );
         for (var n = 1; n <= how.Output; n++)
-            await Tell(
-                command.SessionId,
-                new StepOutputFrame
-                {
-                    SessionId = command.SessionId,
-                    AssignmentId = command.AssignmentId,
-                    StepNumber = command.StepNumber,
-                    Attempt = command.Attempt,
-                    IsRollback = command.IsRollback,
-                    StreamSeq = n,
-                    ChunkType = "stdout",
-                    Data = $"{n}\n",
-                }
-            );
+            await Tell(command.SessionId, CreateOutput(command, n, "stdout", $"{n}\n"));
+        if (!how.Hosts.IsEmpty)
+            await Tell(command.SessionId, CreateOutput(command, how.Output + 1, "hosts", "") with { Hosts = how.Hosts });
         var end = cluster.Time.GetUtcNow() + TimeSpan.FromSeconds(how.Seconds);
         while (cluster.Time.GetUtcNow() < end && !_stopped.Contains(command.AssignmentId) && life == _life) await cluster.Pass(0.05);
         if (life != _life) return;
@@ -259,6 +251,18 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
         if (IsSilent) return;
         await Tell(command.SessionId, (_known[command.IdempotencyKey!] = Result(command, how))!);
     }
+
+    private static StepOutputFrame CreateOutput(CommandFrame command, int sequence, string type, string data) => new()
+    {
+        SessionId = command.SessionId,
+        AssignmentId = command.AssignmentId,
+        StepNumber = command.StepNumber,
+        Attempt = command.Attempt,
+        IsRollback = command.IsRollback,
+        StreamSeq = sequence,
+        ChunkType = type,
+        Data = data,
+    };
 
     private void Stop(CancelFrame cancel)
     {

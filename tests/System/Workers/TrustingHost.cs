@@ -18,7 +18,7 @@ internal sealed class TrustingHost : IAsyncDisposable
         (_installation, _path) = (installation, new Uri("/api/v1/hosts/" + name, UriKind.Relative));
 
     /// <summary>Makes the CA, brings its key to the host, and adds the host to the inventory.</summary>
-    public static async Task<TrustingHost> Add(RunningInstallation installation, SshHost host, string group = "trusting")
+    public static async Task<TrustingHost> Add(RunningInstallation installation, SshHost host, string group = "trusting", string? jumpHost = null)
     {
         using var admin = installation.Client("admin");
         using var made = await admin.PostAsJsonAsync(new Uri("/api/v1/host-ca", UriKind.Relative), new JsonObject());
@@ -37,6 +37,8 @@ internal sealed class TrustingHost : IAsyncDisposable
             ["host_keys"] = new JsonArray(host.HostKey),
             ["labels"] = new JsonObject { ["group"] = group },
         };
+        if (jumpHost is not null)
+            body["jump_host"] = jumpHost;
         var trusting = new TrustingHost(installation, host.Name);
         using var added = await admin.PutAsJsonAsync(trusting._path, body);
         added.StatusCode.ShouldBe(HttpStatusCode.Created, await added.Content.ReadAsStringAsync());
