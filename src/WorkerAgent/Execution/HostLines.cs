@@ -96,11 +96,12 @@ internal sealed class HostLines : IDisposable
         // Something on the host goes on after the process that started it was killed.
         if (facts.IsBusy && facts.End is null)
             return Failed(StepOutcome.Unknown, end.Reason ?? StepReason.ConnectionLost, $"{host.Name} may still work on what it was given: {end.Detail}");
+        // The detail already names the error. The last line of the error output is only a part of a source excerpt or a hint.
         if (!Told && end.Outcome != StepOutcome.Succeeded)
-            return end;
+            return end with { StderrTail = "" };
         switch (facts.End)
         {
-            case "ok" when end.ExitCode is not (null or 0) && _hosts.Values.All(other => other.End == "ok"):
+            case "ok" when end.Reason == StepReason.ExitCode && _hosts.Values.All(other => other.End == "ok"):
                 return Failed(StepOutcome.Failed, StepReason.ExitCode, $"no host reported a failure, but the process failed: {end.Detail}");
             case "ok":
                 var found = FoundOutputs.Of(_step, () => facts.Output.Tail(Expectation.TailCharacters), out var missing);
@@ -119,6 +120,8 @@ internal sealed class HostLines : IDisposable
                 return Failed(StepOutcome.Unknown, StepReason.ConnectionLost, $"the connection to {host.Name} broke: {facts.Detail}");
             case "stopped" or null when facts.HasWorked:
                 return Failed(StepOutcome.Failed, end.Reason ?? StepReason.Cancelled, facts.Detail is { Length: > 0 } detail ? detail : end.Detail);
+            case null when end.Reason == StepReason.ExitCode && _hosts.Values.All(other => other.End is null):
+                return StepEnd.NotRun(StepReason.ExitCode, $"it ended before {host.Name} had its turn: {end.Detail}");
             case "unreachable" or null when end.Reason is not (StepReason.Timeout or StepReason.Cancelled):
                 return DescribeUnreached(host, facts, end);
             default:

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Sessions;
@@ -21,6 +23,20 @@ internal static class HostStep
         KeyCredential = "cred-key",
         HostKeys = [host.HostKey],
     };
+
+    /// <summary>Packs the folder and makes the step run its playbook on all hosts at once.</summary>
+    internal static StepRun ConvertToPlaybook(StepRun step, string folder)
+    {
+        var archive = PackedFolder.Pack(folder, InputFile.MaxBytes);
+        var packed = folder + ".tar";
+        File.WriteAllBytes(packed, archive);
+        var file = new InputFile(InputFile.OfStep, "playbooks.tar", archive.Length, Convert.ToHexStringLower(SHA256.HashData(archive)));
+        return step with
+        {
+            Planned = step.Planned! with { Connector = "ansible", Files = [file], Rollout = new Rollout(step.Hosts.Length, 1, 0) },
+            Files = [new StepFile(file, packed)],
+        };
+    }
 
     /// <summary>A step that goes from host to host, whatever fails.</summary>
     internal static StepRun Of(ImmutableArray<PlannedHost> hosts, ImmutableArray<string> argv, string workFolder, byte[] key)

@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Execution;
@@ -196,17 +194,9 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
         await File.WriteAllTextAsync(Path.Combine(folder, "site.yml"), play, CancellationToken.None);
         if (other is var (name, text))
             await File.WriteAllTextAsync(Path.Combine(folder, name), text, CancellationToken.None);
-        var archive = PackedFolder.Pack(folder, InputFile.MaxBytes);
-        var packed = folder + ".tar";
-        await File.WriteAllBytesAsync(packed, archive, CancellationToken.None);
-        var file = new InputFile(InputFile.OfStep, "playbooks.tar", archive.Length, Convert.ToHexStringLower(SHA256.HashData(archive)));
         var acted = hosts.IsDefault ? machines.Planned() : hosts;
         var step = HostStep.Of(acted, command, sandbox.NewWorkFolder(), await File.ReadAllBytesAsync(machines.Hosts.KeyFile, CancellationToken.None));
-        step = step with
-        {
-            Planned = step.Planned! with { Connector = "ansible", Files = [file], Rollout = new Rollout(acted.Length, 1, 0) },
-            Files = [new StepFile(file, packed)],
-        };
+        step = HostStep.ConvertToPlaybook(step, folder);
         step = change?.Invoke(step) ?? step;
         return (await sandbox.Executor().Run(step, observer, stop).WaitAsync(Generous, CancellationToken.None), observer);
     }

@@ -19,6 +19,7 @@ public sealed class SudoVariantTests(SandboxFixture sandbox, SudoVariantTests.Ma
     private const string Password = "it's \"geheim\" $HOME";
     private const string Mixed = "deploy ALL=(ALL) PASSWD: /usr/bin/id, /bin/sh \"\", /usr/bin/false, /usr/bin/cat -\n"
         + "deploy ALL=(ALL) NOPASSWD: /usr/bin/cat /dev/stdin, /usr/bin/printenv, /usr/bin/env sudo -n true";
+    private const string AlwaysAsks = "Defaults timestamp_timeout=0\ndeploy ALL=(ALL) ALL";
 
     public static TheoryData<string> Variants => ["german", "rs"];
 
@@ -93,6 +94,35 @@ public sealed class SudoVariantTests(SandboxFixture sandbox, SudoVariantTests.Ma
         (await RunAsync(host, command, null, change: step => AddFile(step, file))).Output.ShouldBe("a,b\n", line);
     }
 
+    [SshHostsTheory]
+    [MemberData(nameof(Variants))]
+    public async Task Playbook_WithThePassword_BecomesRoot(string host)
+    {
+        await AllowAsync(host, AlwaysAsks);
+
+        var (end, output) = await RunAsync(host, ["site.yml", "-v"], Password, change: AddPlaybook);
+
+        end.Outcome.ShouldBe(StepOutcome.Succeeded, end.Detail);
+        output.ShouldContain("module: root\n");
+        output.ShouldContain("raw: root");
+        output.ShouldNotContain("geheim");
+    }
+
+    [SshHostsTheory]
+    [InlineData("german", "wrong", "Incorrect sudo password")]
+    [InlineData("german", null, "sudo: Ein Passwort ist notwendig")]
+    [InlineData("rs", "wrong", "Incorrect sudo password")]
+    [InlineData("rs", null, "authentication is required")]
+    public async Task Playbook_WithoutTheRightPassword_FailsAndNamesTheCause(string host, string? password, string cause)
+    {
+        await AllowAsync(host, AlwaysAsks);
+
+        var (end, _) = await RunAsync(host, ["site.yml"], password, change: AddPlaybook);
+
+        end.Outcome.ShouldBe(StepOutcome.Failed, end.Detail);
+        end.Detail.ShouldNotBeNull().ShouldContain(cause);
+    }
+
     [SshHostsFact]
     public async Task LineWithTheEarlierWildcard_StillAllowsTheCommand()
     {
@@ -117,6 +147,21 @@ public sealed class SudoVariantTests(SandboxFixture sandbox, SudoVariantTests.Ma
 
     private static StepRun AddFile(StepRun step, StepFile file) =>
         step with { Planned = step.Planned! with { Files = [file.Input] }, Files = [file] };
+
+    /// <summary>Ansible sends a module through a pipe and runs a raw command in a terminal. The password prompt differs between the two.</summary>
+    private StepRun AddPlaybook(StepRun step)
+    {
+        var folder = Directory.CreateDirectory(sandbox.NewWorkFolder() + "-playbooks").FullName;
+        File.WriteAllText(Path.Combine(folder, "site.yml"), """
+            - hosts: all
+              gather_facts: false
+              vars: {ansible_python_interpreter: /usr/bin/python3}
+              tasks:
+                - shell: 'echo "module: $(id -un)"'
+                - raw: 'echo "raw: $(id -un)"'
+            """);
+        return HostStep.ConvertToPlaybook(step, folder);
+    }
 
     private StepFile CreateInputFile()
     {

@@ -186,7 +186,9 @@ public sealed class AnsibleConnector : StepConnector
     {
         if (call.Host is { } host)
             return end.Told ? PlaybookFailure.Unreachable(host, end) : PlaybookFailure.NotNamed(call, host);
-        return end.Told || end.ExitCode == 0 || end.EndedBy != StepStop.None ? null : PlaybookFailure.OfAll(end);
+        if (end.ExitCode == 0 || end.EndedBy != StepStop.None)
+            return null;
+        return end.Told ? PlaybookFailure.FindFatalError(end) : PlaybookFailure.OfAll(end);
     }
 
     private static string Machine(string name)

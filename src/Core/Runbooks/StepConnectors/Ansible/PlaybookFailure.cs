@@ -27,6 +27,10 @@ internal static partial class PlaybookFailure
         return new(StepOutcome.NotRun, StepReason.ExitCode, place + said.TrimEnd('.') + advice);
     }
 
+    /// <summary>Returns the error that ended Ansible after it had started tasks, or null if it printed none.</summary>
+    public static ConnectorFailure? FindFatalError(ConnectorEnd end) =>
+        end.Said.Split('\n').Any(line => line.StartsWith(Error, StringComparison.Ordinal)) ? OfAll(end) with { Outcome = StepOutcome.Failed } : null;
+
     /// <summary>It did not reach a host.</summary>
     public static ConnectorFailure Unreachable(PlannedHost host, ConnectorEnd end)
     {

@@ -37,6 +37,7 @@ INDENT = " " * 12
 # Names that Ansible generates on the worker and on the hosts.
 RANDOM_NAME = re.compile(r"(?<=/ansible-local-)\w+(?:/tmp\w{8})?|(?<=/ansible-tmp-)[\d.]+-[\d-]+|(?<=_payload_)\w{8}(?=/)")
 RANDOM_PLACEHOLDER = "XXXXXXXX"
+CONNECTION_CLOSED = re.compile(r"(Shared c|C)onnection to \S+ closed")
 # The worker closes this pipe when the step is to stop.
 STOP_PIPE = 3
 
@@ -126,7 +127,7 @@ class CallbackModule(CallbackBase):
                 text = render_diff(diff, lambda entry: self._remove_random_names(self._get_diff(entry)))
             except (AttributeError, TypeError, ValueError):
                 # Ansible would only warn about a diff that it cannot format, and the preview would lack this change.
-                self._lines(result, json.dumps(diff, indent=2, default=str, ensure_ascii=False))
+                self._lines(result, format_value(diff))
                 continue
             if text:
                 self._send_block(result, text)
@@ -159,8 +160,8 @@ class CallbackModule(CallbackBase):
     def _remember_temporary_path(self, result: Any) -> None:
         """Notes the path that a `tempfile` or `mktemp` task created. It is different in each run of a preview."""
         found = result._result
-        command = found.get("cmd") or ""
-        program = command.split()[:1] if isinstance(command, str) else command[:1]
+        command = found.get("cmd")
+        program = command.split()[:1] if isinstance(command, str) else in_list(command)[:1]
         is_mktemp = any(os.path.basename(str(word)) == "mktemp" for word in program)
         path = found.get("path") if result._task.action.rpartition(".")[2] == "tempfile" else found.get("stdout") if is_mktemp else None
         if isinstance(path, str) and path.startswith("/") and "\n" not in path:
@@ -191,14 +192,16 @@ class CallbackModule(CallbackBase):
         if word in ("failed", "unreachable", "ignored"):
             texts = [found.get(key) for key in ("module_stderr", "stdout", "stderr")]
         elif result._task.action in ("debug", "ansible.builtin.debug"):
-            texts = [found["msg"]] if "msg" in found else [v for k, v in found.items() if not k.startswith("_") and k != "changed"]
+            values = [found["msg"]] if "msg" in found else [v for k, v in found.items() if not k.startswith("_") and k != "changed"]
+            # false, 0 and an empty list are results too.
+            texts = [format_value(value) for value in values]
         elif self._display.verbosity:
             texts = [found.get("stdout"), found.get("stderr")]
         else:
             texts = []
         for text in texts:
             if text:
-                self._lines(result, text if isinstance(text, str) else json.dumps(text, indent=2, default=str, ensure_ascii=False))
+                self._lines(result, format_value(text))
 
     def _say(self, result: Any, word: str, text: str) -> None:
         text = self._remove_random_names(text)
@@ -246,6 +249,10 @@ def make_printable(text: str) -> str:
     return text.encode("utf-8", "backslashreplace").decode()
 
 
+def format_value(value: Any) -> str:
+    return value if isinstance(value, str) else json.dumps(value, indent=2, default=str, ensure_ascii=False)
+
+
 def in_list(found: Any) -> list[Any]:
     return found if isinstance(found, list) else [found]
 
@@ -265,4 +272,8 @@ def reason_of(found: dict[str, Any]) -> str:
         # What people look for is what the command said last.
         said = (found.get("stderr") or found.get("stdout") or "").split("\n")
         text = f"exit code {found['rc']}" + "".join(f": {line}" for line in said[-1:] if line)
+    elif str(text).startswith("MODULE FAILURE"):
+        # The module did not start or crashed. Ansible recognizes a refusal only from the original sudo, and only in English.
+        errors = [line for line in str(found.get("module_stderr") or "").splitlines() if line.strip() and not CONNECTION_CLOSED.match(line)]
+        text = f"the module failed: {errors[-1]}" if errors else text
     return str(text).strip()

@@ -40,7 +40,7 @@ class InventoryModule(BaseInventoryPlugin):
             return
         masker.install(loader._vault, Path.cwd())
         mask_messages()
-        add_checksums_to_skipped_diffs()
+        add_details_to_diffs()
         accept_sudo_rs_prompt()
 
 
@@ -55,12 +55,13 @@ def mask_messages() -> None:
     Display().columns = DISPLAY_COLUMNS
 
 
-def add_checksums_to_skipped_diffs() -> None:
-    """Ansible shows no diff for large and binary files. Checksums let the preview digest cover their content anyway."""
+def add_details_to_diffs() -> None:
+    """Adds the path of a new file, which Ansible omits, and checksums of large and binary files, so the preview digest covers their content."""
     original = ActionBase._get_diff_data
 
     def get_diff_data(self: Any, destination: str, source: str, task_vars: Any, *args: Any, **kwargs: Any) -> Any:
         diff = original(self, destination, source, task_vars, *args, **kwargs)
+        diff.setdefault("before_header", destination)
         if any(key in diff for key in SKIPPED_KEYS):
             current = self._execute_remote_stat(destination, all_vars=task_vars, follow=True, checksum=True)
             diff[CHECKSUMS] = f"{destination} {current.get('checksum')} {checksum(source)}"

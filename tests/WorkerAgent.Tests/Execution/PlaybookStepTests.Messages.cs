@@ -1,0 +1,58 @@
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing.Ssh;
+
+namespace Cavra.Actors.WorkerAgent.Tests.Execution;
+
+// The output and the host results contain what ansible-playbook itself would report.
+public sealed partial class PlaybookStepTests
+{
+    [SshHostsFact]
+    public async Task FatalError_AfterTheFirstTask_IsNamedForEachHost()
+    {
+        const string Play = """
+            - {hosts: web-1, gather_facts: false, tasks: [{debug: {msg: done}}]}
+            - {hosts: "{{ missing }}", gather_facts: false}
+            """;
+
+        var (end, said) = await Run(Play, ["site.yml"]);
+
+        var (started, waiting) = (GetResult(said, "web-1"), GetResult(said, "web-2"));
+        (end.Outcome, started.Outcome, waiting.Outcome).ShouldBe((StepOutcome.Failed, StepOutcome.Failed, StepOutcome.NotRun), end.Detail);
+        started.Detail.ShouldNotBeNull().ShouldContain("'missing' is undefined");
+        waiting.Detail.ShouldBe("it ended before web-2 had its turn: " + started.Detail);
+    }
+
+    [SshHostsFact]
+    public async Task InvalidPlaybook_IsReportedWithoutTheSourceExcerpt()
+    {
+        var (end, _) = await Run("- hosts: all\n  tasks:\n    - name: Both\n      ping:\n      raw: id\n", ["site.yml"]);
+
+        end.Detail.ShouldEndWith("site.yml:3:7: conflicting action statements: ping, raw");
+    }
+
+    [SshHostsFact]
+    public async Task Debug_PrintsEveryKindOfValue()
+    {
+        const string Play = """
+            - hosts: all
+              gather_facts: false
+              vars: {enabled: false, count: 0, pending: [], cmd: {start: run}}
+              tasks: [{debug: {var: enabled}}, {debug: {var: count}}, {debug: {var: pending}}, {debug: {var: cmd}}]
+            """;
+
+        var (_, said) = await Run(Play, ["site.yml"], [machines.Planned()[0]]);
+
+        said.Text("stdout").Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+            .Where(line => !line.StartsWith("ok", StringComparison.Ordinal)).ShouldBe(["false", "0", "[]", "{", "\"start\": \"run\"", "}"]);
+    }
+
+    [SshHostsFact]
+    public async Task Preview_OfANewFile_NamesItsPath()
+    {
+        const string Play = "[{hosts: all, gather_facts: false, tasks: [{template: {src: new.j2, dest: /tmp/new-file}}]}]";
+
+        var (output, _) = await PreviewAsync(Play, CreateFolder(("new.j2", "text\n")));
+
+        output.ShouldContain("+++ after: /tmp/new-file\n");
+    }
+}
