@@ -103,6 +103,7 @@ internal sealed class CommandCheck(WorkerId worker, IStepPolicy policy, IStepDig
         Cwd = step.WorkingDirectory,
         Timeout = TimeSpan.FromSeconds(command.TimeoutS),
         Writable = step.Writable,
+        ReadOnlyPaths = ReadOnlyEnforcement.FindReadOnlyPaths(step),
         Network = step.Network,
         Expect = command.IsRollback ? new StepExpectation(0, null) : step.Expect,
     };

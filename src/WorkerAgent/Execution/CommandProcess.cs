@@ -176,6 +176,7 @@ internal sealed partial class CommandProcess(ISandboxLauncher launcher, TargetRe
             // Where a command runs elsewhere, so does its folder.
             Cwd = launch.Marks is null ? step.Cwd : "/work",
             Writable = step.Writable,
+            ReadOnlyPaths = step.ReadOnlyPaths,
             Network = network.Pinned,
             Environment = step.Environment,
             SecretEnvironment = launch.Marks is null ? step.SecretEnvironment : [],

@@ -36,6 +36,9 @@ internal sealed record StepRun
 
     internal ImmutableArray<string> Writable { get; init; } = [];
 
+    /// <summary>The paths of <see cref="Writable"/> that are mounted read-only, because the step is read-only.</summary>
+    internal ImmutableArray<string> ReadOnlyPaths { get; init; } = [];
+
     internal ImmutableArray<string> Network { get; init; } = [];
 
     internal StepExpectation Expect { get; init; } = new(0, null);

@@ -22,15 +22,21 @@ internal sealed class SandboxFiles
     /// <exception cref="SandboxException">A path is not there, is reached over a link, or cannot be the step's.</exception>
     internal static async Task<SandboxFiles> Lay(SandboxRequest request, StepUser? user, OwnerMaps owners)
     {
-        var wanted = new List<(string Path, string Target, bool IsWritable, bool NoLinks)> { (request.WorkFolder, request.WorkTarget, true, false) };
-        wanted.AddRange(request.Writable.Select(path => (path, path, true, true)));
-        wanted.AddRange(request.Tools.Select(tool => (tool.Source, tool.Target, false, false)));
+        // Read-only paths come after writable ones, so that a writable parent directory does not cover them.
+        var declared = request.Writable.OrderBy(request.ReadOnlyPaths.Contains)
+            .Select(path => new WantedPath(path, path, IsWritable: !request.ReadOnlyPaths.Contains(path), NoLinks: true, AsOwner: true));
+        List<WantedPath> wanted =
+        [
+            new(request.WorkFolder, request.WorkTarget, IsWritable: true, NoLinks: false, AsOwner: true),
+            .. declared,
+            .. request.Tools.Select(tool => new WantedPath(tool.Source, tool.Target, IsWritable: false, NoLinks: false, AsOwner: false)),
+        ];
         var binds = new List<(FileBind, FileFacts)>(wanted.Count);
         var files = new SandboxFiles(binds, user is null ? null : await Spawner.Shared.Run(MountStage.Shared));
         try
         {
-            foreach (var (path, target, isWritable, noLinks) in wanted)
-                binds.Add(await files.Bind(path, target, isWritable, noLinks, user, owners));
+            foreach (var path in wanted)
+                binds.Add(await files.Bind(path, user, owners));
             return files;
         }
         catch (Exception error)
@@ -66,23 +72,20 @@ internal sealed class SandboxFiles
         });
     }
 
-    private async Task<(FileBind Bind, FileFacts Facts)> Bind(
-        string path,
-        string target,
-        bool isWritable,
-        bool noLinks,
-        StepUser? user,
-        OwnerMaps owners
-    )
+    private async Task<(FileBind Bind, FileFacts Facts)> Bind(WantedPath wanted, StepUser? user, OwnerMaps owners)
     {
+        var (path, target, isWritable, noLinks, asOwner) = wanted;
         using var opened = FileFacts.Open(path, noLinks);
         var facts = FileFacts.Of(opened);
         if (!facts.IsFolder && !facts.IsPlainFile)
             throw new SandboxException("files", $"{path} is neither a folder nor a file");
         if (_stage is null || user is null)
             return (new FileBind(path, target, isWritable), facts);
-        var owner = isWritable && facts.User != user.Id ? await owners.Of(facts.User, facts.Group) : null;
+        var owner = asOwner && facts.User != user.Id ? await owners.Of(facts.User, facts.Group) : null;
         var place = await Spawner.Shared.Run(() => _stage.Place(opened, facts.IsFolder, owner));
         return (new FileBind(place, target, isWritable), facts);
     }
+
+    /// <summary>A path to mount. With <paramref name="AsOwner"/>, the step has the permissions of the path's owner.</summary>
+    private sealed record WantedPath(string Source, string Target, bool IsWritable, bool NoLinks, bool AsOwner);
 }

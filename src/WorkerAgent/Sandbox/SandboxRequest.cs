@@ -80,6 +80,9 @@ internal sealed record SandboxRequest
     /// <summary>Host paths bound read-write at the same place, already validated by <see cref="WritablePaths"/>.</summary>
     internal ImmutableArray<string> Writable { get; init; } = [];
 
+    /// <summary>The paths of <see cref="Writable"/> that are mounted read-only, because the step is read-only.</summary>
+    internal ImmutableArray<string> ReadOnlyPaths { get; init; } = [];
+
     /// <summary>What it reaches of the network, each host and port by itself. Refused when the profile gives none.</summary>
     internal ImmutableArray<PinnedTarget> Network { get; init; } = [];
 

@@ -80,6 +80,8 @@ public sealed class ReadOnlySqlTests
     [InlineData("['postgresql://db-1/shop', select 1]", "connector: sql", true)]
     [InlineData("[psql, -c, vacuum]", "critical: false", false)]
     [InlineData("[df]", "critical: false", false)]
+    [InlineData("[df]", "writable: [/srv]", true)]
+    [InlineData("[touch, /srv/a]", "writable: [/srv]", false)]
     public void Plan_EnforcesReadOnlySteps(string command, string field, bool isEnforced) =>
         PlanFixture.Plan(PlanFixture.Request(EnvironmentProfile.DevFlex, command: command, step: field, rollback: false))
             .Steps[1].EnforceReadOnly.ShouldBe(isEnforced);

@@ -123,7 +123,7 @@ public sealed class SandboxPageTests
             ## Writable paths
 
             `writable` opens folders and files of the host. Refused are system folders, `/tmp`, `/run`, `.ssh` and the like, the data directory's own files, the worker's certificate, key, log and policy
-            rules, and every path over a symbolic link.
+            rules, and every path over a symbolic link. A [read-only step](read-only-sql.md#enforcement) gets these paths read-only.
 
             ## Known limits
 

@@ -45,6 +45,17 @@ internal sealed partial class SqlClient
         return texts.TrueForAll(IsReadOnlyText) && (_dialect != SqlDialect.MySql || texts.Count < 2 || IsReadOnlyText(string.Join(" ; ", texts)));
     }
 
+    /// <summary>Returns the file that a read-only sqlite3 call opens; null if it opens none.</summary>
+    public static string? FindSqliteFile(IReadOnlyList<ShellWord> arguments) =>
+        Sqlite.Row.Fit(arguments, out var read) != ReadingFit.Reads ? null
+        : read.Operands[0].Text switch
+        {
+            "" or ":memory:" => null,
+            var uri when uri.StartsWith("file:", StringComparison.Ordinal) =>
+                Uri.UnescapeDataString(uri["file:".Length..].Split('?')[0]).Replace("//localhost/", "/", StringComparison.Ordinal).Split('\0')[0],
+            var path => path,
+        };
+
     private bool IsReadOnlyText(string text) => SqlClientCommands.IsReadOnly(text, _dialect) || ReadOnlySqlParser.IsReadOnly(text, _dialect);
 
     private bool LooksLikeQuery(ReadingArguments read)

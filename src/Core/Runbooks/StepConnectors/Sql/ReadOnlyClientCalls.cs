@@ -42,6 +42,10 @@ public static class ReadOnlyClientCalls
         return command;
     }
 
+    /// <summary>Returns the database file of each sqlite3 call.</summary>
+    internal static IEnumerable<string> FindSqliteFiles(StepCommand command) =>
+        FindCalls(command).Where(call => call.Program == "sqlite3").Select(call => SqlClient.FindSqliteFile(call.Arguments)).OfType<string>();
+
     /// <summary>Whether SQL may read a table or view. SHOW does not, and the admin consoles of connection poolers reject transactions.</summary>
     internal static bool NeedsTransaction(string sql, SqlDialect dialect)
     {
