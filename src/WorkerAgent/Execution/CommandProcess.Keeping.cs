@@ -139,7 +139,10 @@ internal sealed partial class CommandProcess
             if (await Ask(step, host, "./" + file.Name, to, file.Size, cancellationToken) is { } problem)
                 return ([], $"{file.Name} is not kept: {problem}");
             // A host sends nothing both for an empty file and for a missing one.
-            if (to.Length > 0 || file.Size == 0 || (await Remote(step, host, cancellationToken)).Files.Any(f => f.Name == file.Name))
+            var (present, listProblem) = to.Length > 0 || file.Size == 0 ? ([file], null) : await Remote(step, host, cancellationToken);
+            if (listProblem is not null)
+                return ([], listProblem);
+            if (present.Any(f => f.Name == file.Name))
                 fetched.Add(file with { Size = to.Length });
         }
 

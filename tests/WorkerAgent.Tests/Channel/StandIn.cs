@@ -54,6 +54,9 @@ internal sealed class StandIn
     /// <summary>How many pieces of kept files are taken without an answer.</summary>
     internal int LostAnswers { get; set; }
 
+    /// <summary>Runs when the worker asks for room: after it has listed the files to keep, and before it copies them.</summary>
+    internal Action? AfterListing { get; set; }
+
     internal TaskCompletionSource Unregistered { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Sessions that it has given to the worker and not taken back.</summary>
@@ -322,6 +325,7 @@ internal sealed class InMemoryServer(StandIn standIn) : IAgentServer
     public Task<KeptFileRoom> RoomForFiles(SessionId session, CancellationToken cancellationToken)
     {
         ThrowIfAway();
+        standIn.AfterListing?.Invoke();
         return Task.FromResult(new KeptFileRoom(standIn.KeptRoom, "CAVRA_KEPT_FILES__FILE"));
     }
 

@@ -135,6 +135,58 @@ public sealed class KeptFileTests(SandboxFixture sandbox) : IClassFixture<Sandbo
         }
     }
 
+    [SshHostsFact]
+    public async Task LogsThatChangeAfterTheyAreListed_AreKeptAsTheyAreThen()
+    {
+        await using var machines = await SshHosts.Start(1);
+        var (home, key) = ($"{machines.All[0].Root}/home/deploy", await File.ReadAllBytesAsync(machines.KeyFile));
+        _orchestrator.AfterListing = () =>
+        {
+            File.AppendAllText($"{home}/grown.log", "later\n");
+            File.WriteAllText($"{home}/shrunk.log", "new\n");
+            File.WriteAllText($"{home}/truncated.log", "");
+            File.Move($"{home}/replaced.log", $"{home}/replaced.log.1", overwrite: true);
+            File.WriteAllText($"{home}/replaced.log", "next\n");
+            File.Move($"{home}/moved.log", $"{home}/moved.log.1", overwrite: true);
+        };
+
+        var end = await RunAsync("*.log");
+        var kept = end.Said.Chunks.SelectMany(c => c.Hosts.IsDefault ? [] : c.Hosts).Single(h => h.State == StepState.Succeeded).KeptFiles;
+        kept.Select(file => (file.Name, Stored(file), file.Size)).ShouldBe(
+            [("grown.log", "first line\n", 11L), ("replaced.log", "next\n", 5L), ("shrunk.log", "new\n", 4L), ("truncated.log", "", 0L)]);
+
+        var (named, _) = await RunAsync("moved.log");
+        named.Outcome.ShouldBe(StepOutcome.Failed);
+        named.Detail!.ShouldContain("the step left no plain file moved.log");
+
+        // A file that comes back empty makes the worker list the files again. If that fails, the file must not be dropped silently.
+        _orchestrator.AfterListing = () =>
+        {
+            File.WriteAllText($"{home}/truncated.log", "");
+            File.WriteAllText($"{home}/line\nbreak.log", "");
+        };
+        var (unlisted, _) = await RunAsync("*.log");
+        unlisted.Outcome.ShouldBe(StepOutcome.Failed);
+        unlisted.Detail!.ShouldContain("line break");
+
+        async Task<(StepEnd End, RecordingObserver Said)> RunAsync(string keep)
+        {
+            const string Script = "rm -f *.log; for name in grown shrunk truncated replaced moved; do echo first line >$name.log; done";
+            var (observer, command) = (new RecordingObserver(), new StepCommand { Argv = [Script], Shell = true });
+            var step = HostStep.Of([HostStep.Planned(machines.All[0])], [Script], sandbox.NewWorkFolder(), key);
+            step = step with { Command = command, Planned = step.Planned! with { Command = command, Keep = [keep] }, Keeper = Keeper([keep]) };
+            return (await sandbox.Executor().Run(step, observer, default).WaitAsync(HostStep.Limit), observer);
+        }
+    }
+
+    [Fact]
+    public async Task LogThatTheStepRotates_IsKeptWithItsPredecessor()
+    {
+        var (end, _) = await Run("echo old >a.log; mv a.log a.log.1; echo longer >a.log; : >a.log", ["a.log*"]);
+
+        end.KeptFiles.Select(file => (file.Name, Stored(file))).ShouldBe([("a.log", ""), ("a.log.1", "old\n")]);
+    }
+
     private string Stored(KeptFile file) => Encoding.UTF8.GetString(_orchestrator.Kept[file.Sha256].ToArray());
 
     private FileKeeper Keeper(ImmutableArray<string> keep) =>

@@ -9,6 +9,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.Execution;
 public sealed class SecretSearchTests
 {
     private const string Secret = "hunter2-hunter2";
+    private const int MiB = 1 << 20;
 
     [Theory]
     [InlineData("zip")]
@@ -34,11 +35,48 @@ public sealed class SecretSearchTests
         Search(Pack(string.Join(' ', Enumerable.Repeat("zip", 10)), "harmless")).ShouldNotBeNull().ShouldContain("nested");
     }
 
-    private static string? Search(byte[] file)
+    [Theory]
+    [InlineData("gzip")]
+    [InlineData("zip")]
+    [InlineData("tar gzip")]
+    [InlineData("tar tar zip")]
+    public void HighlyCompressedArchive_IsSearchedUpToTheSizeLimit(string layers)
+    {
+        Search(Pack(layers, new string('a', 3 * MiB)), 4 * MiB).ShouldBeNull();
+        Search(Pack(layers, new string('a', 3 * MiB) + Secret), 4 * MiB).ShouldBe("it holds the value of cred-db");
+        Search(Pack(layers, new string('a', 5 * MiB)), 4 * MiB).ShouldNotBeNull().ShouldContain("more than 4 MiB and more than 200 times its size");
+    }
+
+    [Fact]
+    public void ArchiveWithAnOrdinaryRatio_MayExceedTheSizeLimit() =>
+        Search(Pack("tar gzip", string.Join('\n', Enumerable.Range(0, 400_000))), MiB).ShouldBeNull();
+
+    [Fact]
+    public void ZipWithTooManyEntries_IsRefused()
+    {
+        var packed = new MemoryStream();
+        using (var zip = new ZipArchive(packed, ZipArchiveMode.Create))
+        {
+            for (var entry = 0; entry <= 200_000; entry++) zip.CreateEntry("e", CompressionLevel.NoCompression);
+        }
+
+        Search(packed.ToArray()).ShouldNotBeNull().ShouldContain("more than 200000 entries");
+    }
+
+    [Fact]
+    public void NestedZipTooLargeForMemory_IsRefused()
+    {
+        // Concatenated gzip members unpack as one stream: here a ZIP header followed by 128 MiB.
+        var (start, filler) = (Pack("zip gzip", "harmless"), Pack("gzip", new string('a', MiB)));
+
+        Search([.. start, .. Enumerable.Repeat(filler, 128).SelectMany(member => member)]).ShouldNotBeNull().ShouldContain("more than 128 MiB");
+    }
+
+    private static string? Search(byte[] file, long minBudget = 1L << 30)
     {
         using var redactor = new Redactor(RedactionRules.BuiltIn);
         redactor.Register("cred-db", Encoding.UTF8.GetBytes(Secret));
-        return new SecretSearch(redactor, CancellationToken.None).FindProblem(new MemoryStream(file));
+        return new SecretSearch(redactor, CancellationToken.None) { MinBudget = minBudget }.FindProblem(new MemoryStream(file));
     }
 
     private static byte[] Pack(string layers, string text) =>

@@ -14,7 +14,6 @@ internal sealed class SecretSearch(Redactor redactor, CancellationToken cancella
     private const int MaxDepth = 8;
     private const int MaxEntries = 200_000;
     private const int MaxRatio = 200;
-    private const long MinBudget = 1L << 30;
 
     /// <summary>A ZIP file is read from its end, so a nested one is held in memory.</summary>
     private const int MaxBuffered = 128 << 20;
@@ -27,6 +26,9 @@ internal sealed class SecretSearch(Redactor redactor, CancellationToken cancella
     private long _buffered;
     private int _entries;
     private string? _found;
+
+    /// <summary>The number of bytes that any archive may unpack to, whatever its compression ratio.</summary>
+    internal long MinBudget { get; init; } = 1L << 30;
 
     /// <summary>Returns why the file must not be kept; null if it has no credential's value.</summary>
     internal string? FindProblem(Stream file)
@@ -67,14 +69,14 @@ internal sealed class SecretSearch(Redactor redactor, CancellationToken cancella
     private static bool IsGzip(ReadOnlySpan<byte> header) => header is [0x1f, 0x8b, 8, ..];
 
     /// <returns>The number of bytes in the content.</returns>
-    private long Search(Stream content, int depth, bool opensArchives = true)
+    private long Search(Stream content, int depth, bool opensArchives = true, bool isCounted = true)
     {
         if (depth > MaxDepth) throw new InvalidDataException($"it is nested more than {MaxDepth} levels deep");
         if (++_entries > MaxEntries) throw new InvalidDataException($"it has more than {MaxEntries} entries");
         var buffer = new byte[HeaderBytes];
         var header = buffer.AsMemory(0, content.ReadAtLeast(buffer, HeaderBytes, throwOnEndOfStream: false));
         using var look = redactor.Look();
-        using var observed = new ObservedStream(header, content, bytes => Inspect(look, bytes));
+        using var observed = new ObservedStream(header, content, bytes => Inspect(look, bytes, isCounted));
         if (opensArchives) SearchArchive(header.Span, observed, depth);
         observed.CopyTo(Stream.Null);
         return observed.Position;
@@ -96,7 +98,8 @@ internal sealed class SecretSearch(Redactor redactor, CancellationToken cancella
             using var tar = new TarReader(content, leaveOpen: true);
             while (tar.GetNextEntry() is { } entry)
             {
-                if (entry.DataStream is { } data) Search(data, depth + 1);
+                // A tar file is not compressed, so the bytes of its entries were already counted as its own.
+                if (entry.DataStream is { } data) Search(data, depth + 1, isCounted: false);
             }
         }
     }
@@ -127,13 +130,13 @@ internal sealed class SecretSearch(Redactor redactor, CancellationToken cancella
         }
     }
 
-    private void Inspect(RedactionStream look, ReadOnlySpan<byte> bytes)
+    private void Inspect(RedactionStream look, ReadOnlySpan<byte> bytes, bool isCounted)
     {
         cancellationToken.ThrowIfCancellationRequested();
         look.Push(bytes);
         _found ??= look.FoundValue;
         if (_found is not null) throw new InvalidDataException("it contains a credential");
-        _budget -= bytes.Length;
-        if (_budget < 0) throw new InvalidDataException($"it unpacks to more than 1 GiB and more than {MaxRatio} times its size");
+        if (isCounted) _budget -= bytes.Length;
+        if (_budget < 0) throw new InvalidDataException($"it unpacks to more than {MinBudget >> 20} MiB and more than {MaxRatio} times its size");
     }
 }
