@@ -46,6 +46,29 @@ public sealed class ChangeStreamTests(ApiFixture fixture)
     }
 
     [Fact]
+    public async Task AccountLimitedToAnEnvironment_GetsOnlyTheIdsOfRunsApprovalsAndRunbooks()
+    {
+        var tenant = fixture.NewTenant();
+        var account = await tenant.Account("dev-only", "agent", ("environments", new[] { "dev" }));
+        using var limited = await ChangeWatcher.Open(account);
+        using var unlimited = await ChangeWatcher.Open(await tenant.Account("all", "agent", ("environments", new[] { "dev", "staging", "prod" })));
+        await limited.Next();
+        var beforeChanges = limited.LastId;
+        string[] hidden = ["host", "schedule", "hook", "worker", "source", "break_glass", "account"];
+
+        foreach (var type in hidden) await Audit(tenant, $"{type}.put", "prod-name");
+        await Audit(tenant, "session.create", "session:7");
+        await Audit(tenant, "approval.vote", "appr-7-1");
+        await Audit(tenant, "runbook.put", "rb-a@1");
+
+        string[] shown = ["run 7", "approval appr-7-1", "runbook rb-a"];
+        (await unlimited.UntilAll([.. shown, .. hidden.Select(type => $"{type} prod-name")])).ShouldNotBeEmpty();
+        (await limited.UntilAll([.. shown, .. hidden])).ShouldAllBe(change => !change.Contains("prod-name"));
+        using var resumed = await ChangeWatcher.Open(account, beforeChanges);
+        (await resumed.UntilAll([.. shown, .. hidden])).ShouldAllBe(change => !change.Contains("prod-name"));
+    }
+
+    [Fact]
     public async Task ReaderThatComesBack_IsToldWhatItMissed()
     {
         var tenant = fixture.NewTenant();

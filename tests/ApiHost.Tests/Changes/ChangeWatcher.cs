@@ -38,10 +38,13 @@ internal sealed class ChangeWatcher : IDisposable
     }
 
     /// <summary>Reads until something changed; all that it was told on the way.</summary>
-    public async Task<List<string>> Until(string change)
+    public Task<List<string>> Until(string change) => UntilAll([change]);
+
+    /// <summary>Reads until all of the changes have arrived, in any order, and returns everything that it read.</summary>
+    public async Task<List<string>> UntilAll(string[] changes)
     {
         var all = new List<string>();
-        while (!all.Contains(change))
+        while (changes.Except(all).FirstOrDefault() is { } change)
         {
             if (await Next() is not { } next) throw new InvalidOperationException($"closed before {change}; told: {string.Join(", ", all)}");
             all.AddRange(next.Changes);
