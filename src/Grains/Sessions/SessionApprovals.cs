@@ -31,13 +31,13 @@ internal sealed class SessionApprovals(SessionContext context, StoredSession sto
     /// <summary>Opens the task of the open gate, or reads it, and commits what follows from it. False when it cannot be asked.</summary>
     public async Task<bool> Synchronize()
     {
-        if (stored.Current is not { State: SessionState.WaitingForApproval, OpenApproval: { } open }) return true;
+        if (stored.Current is not { State: SessionState.WaitingForApproval, OpenApproval: { } open } session) return true;
         var request = open.Request with { RemindAt = context.Options.RemindAt(open.Request.RequestedAt, open.Request.ExpiresAt) };
         Approval? task = null;
         var asked = await context.Attempt(async () =>
         {
             if (_opened == open.Id) task = await Task(open.Id).View();
-            task ??= await Task(open.Id).Open(request);
+            task ??= await Task(open.Id).Open(request with { ValuesSuppliedBy = SuppliedValues.FindSuppliers(session, request.StepNumbers) });
         });
         if (!asked || task is null) return false;
         _opened = open.Id;

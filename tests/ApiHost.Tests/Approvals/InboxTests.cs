@@ -59,6 +59,40 @@ public sealed class InboxTests(ApiFixture fixture)
     }
 
     [Fact]
+    public async Task PersonWhoSuppliedAValue_IsNotListedAsEligible_EvenUnderBreakGlass()
+    {
+        var tenant = fixture.NewTenant();
+        var (supplier, other) = (tenant.As("sam", "approver", "admin"), tenant.Approver);
+        await tenant.Runbook("rb-asks", """
+              - {name: Which, id: which, ask: Which file, outputs: [{name: file, pattern: "[a-z]+"}]}
+              - {name: Touch, command: [touch, "/work/{{steps.which.file}}"], critical: true}
+
+            """);
+        await using var worker = await TestWorker.Connect(fixture.Host, $"w-{tenant.Name}", tenant.Name, capabilities: ["ask"]);
+        var id = await tenant.Start("rb-asks");
+        var run = $"/api/v1/executions/{id}";
+        await tenant.Viewer.Until(id, "paused");
+        (await supplier.Post($"{run}/answer", new { step_number = 1, values = new { file = "a" } })).Status.ShouldBe(200);
+        await worker.TakeAssignment();
+        await tenant.Viewer.UntilEvent(id, "approval.notified");
+
+        var item = await Only(supplier);
+        item.GetProperty("ineligible_reason").GetString().ShouldBe("self_approval");
+        item.GetProperty("values_supplied_by").ToString().ShouldBe("""["sam"]""");
+        item.GetProperty("may_decide").ToString().ShouldBe("""["abel","anna"]""");
+        (await Only(other)).GetProperty("eligible").GetBoolean().ShouldBeTrue();
+        var sam = (await other.Get($"{run}/people"))["items"].EnumerateArray().Single(p => p.GetProperty("name").GetString() == "sam");
+        sam.GetProperty("may_decide").GetBoolean().ShouldBeFalse();
+        sam.GetProperty("lacks").ToString().ShouldContain("answer");
+        (await supplier.Post($"{run}/approve", new { step_number = 2, approved = true })).ShouldBeProblem(403, "self_approval");
+
+        var glass = await tenant.Admin.Post("/api/v1/break-glass", new { ticket_id = "INC-1", reason = "nobody answers", hours = 1 });
+        (await tenant.As("root", "admin").Post($"/api/v1/break-glass/{glass["break_glass_id"]}/confirm", new { })).Status.ShouldBe(200);
+        (await Only(tenant.As("root", "admin"))).GetProperty("eligible").GetBoolean().ShouldBeTrue();
+        (await Only(tenant.As("sam", "admin"))).GetProperty("eligible").GetBoolean().ShouldBeFalse();
+    }
+
+    [Fact]
     public async Task TaskOfAnotherGroup_IsNotForTheCaller()
     {
         var tenant = fixture.NewTenant();

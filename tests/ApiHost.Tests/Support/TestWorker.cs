@@ -73,12 +73,13 @@ internal sealed class TestWorker : IAsyncDisposable
         string tenant,
         string? protocol = "cavra.agent.batch.v1",
         int concurrency = 8,
-        bool hasSsh = false
+        bool hasSsh = false,
+        string[]? capabilities = null
     )
     {
         // One certificate for both: a worker's key is its identity.
         var tls = TlsOf(host, host.Authority.IssueWorker(id, tenant, DateTimeOffset.UtcNow));
-        return await Open(host, id, tls, protocol, Registration(concurrency, hasSsh));
+        return await Open(host, id, tls, protocol, Registration(concurrency, hasSsh, capabilities));
     }
 
     /// <summary>The same worker, by the same certificate, once more.</summary>
@@ -108,9 +109,9 @@ internal sealed class TestWorker : IAsyncDisposable
         return worker;
     }
 
-    public static object Registration(int concurrency = 8, bool hasSsh = false) => new
+    public static object Registration(int concurrency = 8, bool hasSsh = false, string[]? capabilities = null) => new
     {
-        capabilities = (string[])["shell", "input-files", "kept-files", .. hasSsh ? ["ssh-client"] : Array.Empty<string>()],
+        capabilities = (string[])["shell", "input-files", "kept-files", .. hasSsh ? ["ssh-client"] : Array.Empty<string>(), .. capabilities ?? []],
         network_segment = "local",
         environments = new[] { "dev", "staging", "prod" },
         max_concurrency = concurrency,

@@ -60,6 +60,52 @@ public class SuppliedValuesTests
     public void File_WrittenWithTheValue_CarriesItToStepsThatNameTheFile(string writer, string reader, bool isDerived) =>
         IsDerived(Plan(Manual(Step(1)), Script(2, writer, "steps.up.host"), Script(3, reader))).ShouldBe(isDerived);
 
+    [Theory]
+    [InlineData("echo VALUE > target", "/usr/local/bin/deploy")]
+    [InlineData("echo VALUE > Dockerfile", "docker compose up")]
+    [InlineData("echo VALUE > target", "./echo")]
+    [InlineData("echo VALUE > target", "python3 -m deploy")]
+    [InlineData("echo VALUE > target", "a=tar; cat ${a}get")]
+    [InlineData("echo VALUE > target", "a=tar; read -r x < ${a}get; kill $x")]
+    [InlineData("echo VALUE > target", "kill $(cat [t]arget)")]
+    [InlineData("echo VALUE > /srv/app/target", "kill $(grep -rh 1 /srv)")]
+    [InlineData("echo VALUE > .curlrc", "curl -fsS https://lb-1/ready")]
+    [InlineData("echo 1 > VALUE", "cat target")]
+    [InlineData("/usr/local/bin/prepare VALUE", "/usr/local/bin/deploy")]
+    [InlineData("/usr/local/bin/prepare VALUE", "kill $(cat pid)")]
+    [InlineData("/usr/local/bin/prepare VALUE", "xargs kill < pid")]
+    [InlineData("/usr/local/bin/prepare VALUE", "xargs -a pid kill")]
+    [InlineData("timeout 5 sh -c 'prepare VALUE'", "test -e flag && reboot")]
+    [InlineData("kubectl config use-context VALUE", "kubectl delete pod web")]
+    [InlineData("curl -O https://files-1/VALUE", "cat release")]
+    public void File_ThatACommandDoesNotName_CarriesTheValue(string writer, string reader) => IsDerived(writer, reader).ShouldBeTrue();
+
+    [Theory]
+    [InlineData("/usr/local/bin/prepare VALUE", "systemctl restart nginx; echo done")]
+    [InlineData("/usr/local/bin/prepare VALUE", "touch done; rm -f lock")]
+    [InlineData("echo VALUE > target", "kubectl rollout restart deployment/web")]
+    [InlineData("echo VALUE > target", "ls -la /srv")]
+    [InlineData("basename VALUE", "/usr/local/bin/deploy")]
+    [InlineData("journalctl -u VALUE | tail -n 5", "/usr/local/bin/deploy")]
+    [InlineData("sudo systemctl stop VALUE", "/usr/local/bin/deploy")]
+    [InlineData("kubectl -n shop delete pod VALUE", "kubectl apply -f app.yaml")]
+    [InlineData("curl -fsS -X PUT https://lb-1/VALUE/drain", "/usr/local/bin/deploy")]
+    [InlineData("psql -h VALUE -c 'select pg_promote()'", "/usr/local/bin/deploy")]
+    public void Steps_ThatCannotShareAFile_AreIndependent(string writer, string reader) => IsDerived(writer, reader).ShouldBeFalse();
+
+    [Fact]
+    public void File_ReadThroughAnEarlierLink_CarriesTheValue() => IsDerived(Plan(
+            Manual(Step(1)), Script(2, "ln -s target alias"), Script(3, "echo {{steps.up.host}} > target", "steps.up.host"), Script(4, "cat alias")))
+        .ShouldBeTrue();
+
+    [Fact]
+    public void Condition_OnTheAnswer_DoesNotPutItIntoFiles()
+    {
+        var conditional = Script(2, "/usr/local/bin/failover") with { Template = new() { When = "steps.up.answer == 'yes'" } };
+
+        IsDerived(Plan(Manual(Step(1)), conditional, Script(3, "/usr/local/bin/notify"))).ShouldBeFalse();
+    }
+
     [Fact]
     public void File_CopiedAndReadByARollback_StillCarriesTheValue()
     {
@@ -79,6 +125,9 @@ public class SuppliedValuesTests
         play.Try(answer with { Actor = Operator with { Subject = "anna" } }).ShouldBeOfType<Decision.Refused>().Refusal.Code.ShouldBe("self_approval");
         play.Try(answer).ShouldBeOfType<Decision.Accepted>();
     }
+
+    private static bool IsDerived(string writer, string reader) => IsDerived(Plan(
+        Manual(Step(1)), Script(2, writer.Replace("VALUE", "{{steps.up.host}}", StringComparison.Ordinal), "steps.up.host"), Script(3, reader)));
 
     private static bool IsDerived(SessionPlan plan) => SuppliedValues.FindDerived(plan, new HashSet<int> { 1 }, [plan.Steps.Length]) is not null;
 

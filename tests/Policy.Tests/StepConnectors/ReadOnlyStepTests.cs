@@ -1,4 +1,5 @@
 using Cavra.Actors.Plans;
+using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.StepConnectors;

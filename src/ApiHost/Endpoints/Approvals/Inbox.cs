@@ -91,6 +91,7 @@ internal sealed class Inbox(IApprovalReader reader, ISubjectDirectory directory,
         var reason = Eligibility.Obstacle(item, actor);
         // An admin may decide while break-glass is in force for the ticket.
         if (reason is "forbidden" or "not_eligible" && actor.Holds(Roles.Admin) && !Eligibility.IsRequester(item, actor)
+            && !Eligibility.HasSuppliedValue(item, actor.Subject)
             && await grains.GetGrain<IBreakGlass>(actor.Tenant.Value).ActiveFor(item.TicketId) is not null) reason = null;
         if (reason is null && accounts.HasSeenTokenFor(actor, item.RequestedBy, item.RequestedAt)) reason = "self_approval";
         return (accounts.Sees(actor, item.Environment) ? item : RestrictedViews.Of(item)) with

@@ -13,7 +13,7 @@ using Cavra.Actors.Subjects;
 namespace Cavra.Actors.ApiHost.Endpoints.People;
 
 /// <summary>Who may do what, and why (docs/guides/identity.md): those who are configured, and those who called within the last 30 days.</summary>
-internal sealed class PeopleRoutes(ISubjectDirectory directory, ApiSettings settings, OwnSession own)
+internal sealed class PeopleRoutes(ISubjectDirectory directory, ApiSettings settings, OwnSession own, IApprovalReader approvals)
 {
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
@@ -43,7 +43,9 @@ internal sealed class PeopleRoutes(ISubjectDirectory directory, ApiSettings sett
     {
         if (!await new Query(context).IsGood() || await own.View(context) is not { } view) return;
         var open = view.Approvals.LastOrDefault(a => a.State.IsOpen());
-        var ask = open is null ? null : new OpenApproval(open, view.RequestedBy, Owner(context, view.RequestedBy));
+        var tasks = open is null ? [] : await approvals.OfSession(view.TenantId, view.SessionId, context.RequestAborted);
+        var suppliers = tasks.FirstOrDefault(task => task.ApprovalId == open?.ApprovalId)?.ValuesSuppliedBy ?? [];
+        var ask = open is null ? null : new OpenApproval(open, view.RequestedBy, Owner(context, view.RequestedBy), suppliers);
         var people = People(context).OrderBy(p => p.Name, StringComparer.Ordinal).Take(RunPeople.Most).Select(p => OnRun(p, view.TenantId, ask));
         await Answer.Json(context, StatusCodes.Status200OK, new RunPeople([.. people]));
     }
@@ -83,21 +85,23 @@ internal sealed class PeopleRoutes(ISubjectDirectory directory, ApiSettings sett
             Lacks =
             [
                 .. maySteer ? [] : new[] { "to steer it: the role operator" },
-                .. obstacle is null ? [] : new[] { "to decide: " + Words(obstacle, open!) },
+                .. obstacle is null ? [] : new[] { "to decide: " + Words(obstacle, open!, subject.Name) },
             ],
         };
     }
 
-    private static string Words(string obstacle, OpenApproval open) => obstacle switch
+    private static string Words(string obstacle, OpenApproval open, string person) => obstacle switch
     {
         "forbidden" => "the role approver",
+        "self_approval" when Eligibility.HasSuppliedValue(open, person) => "a different person, because the step depends on this person's answer",
         "self_approval" => "another person than the one who asked",
         "already_voted" => "nothing, the vote is given",
         _ => $"a role or group that is asked for: {open.Quorum}",
     };
 
     /// <summary>An open approval of a session's view, as the rules of votes want it.</summary>
-    private sealed record OpenApproval(ApprovalView View, string RequestedBy, string? RequestedByOwner) : IApproval
+    private sealed record OpenApproval(ApprovalView View, string RequestedBy, string? RequestedByOwner, ImmutableArray<string> ValuesSuppliedBy)
+        : IApproval
     {
         public ApprovalState State => View.State;
 

@@ -18,7 +18,7 @@ const obstacles: Record<string, string> = {
   already_decided: 'It has been decided.',
   approval_expired: 'It has expired; others were asked.',
   forbidden: 'Only approvers decide. You can watch.',
-  self_approval: 'You started this run, so somebody else has to decide.',
+  self_approval: 'You started this run or gave an answer that this step depends on, so somebody else has to decide.',
   already_voted: 'You have voted. More voices are needed.',
   not_eligible: 'Your groups do not count for this quorum.',
 }

@@ -44,6 +44,8 @@ public sealed record Approval : IApproval
     string IApproval.RequestedBy => Request.RequestedBy;
 
     string? IApproval.RequestedByOwner => Request.RequestedByOwner;
+
+    ImmutableArray<string> IApproval.ValuesSuppliedBy => Request.ValuesSuppliedBy;
 }
 
 /// <summary>What is to be decided.</summary>
@@ -124,6 +126,9 @@ public sealed record ApprovalRequest
 
     /// <summary>Whether rules decided it and nobody was asked; such an approval has no task.</summary>
     [Id(24), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool Automatic { get; init; }
+
+    /// <summary>People who cannot approve because a covered step depends on their answer. Set when the task opens. Default: nobody.</summary>
+    [Id(25), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> ValuesSuppliedBy { get; init; }
 
     /// <summary>Whether it holds for a run on a worker. What rules approved holds for all: they would say the same again.</summary>
     public bool HoldsFor(WorkerId? worker) => Automatic || Worker is null || Worker == worker?.Value;

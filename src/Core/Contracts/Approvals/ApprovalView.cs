@@ -118,7 +118,7 @@ public sealed record ApprovalItem : ApprovalView, IApproval
     /// <summary>Why people are asked (additive).</summary>
     [Id(24)] public ImmutableArray<RuleHit> Rules { get; init; } = [];
 
-    /// <summary>Who could decide it now: the quorum's people in the directory, less the requester and those who voted (additive).</summary>
+    /// <summary>Who could decide it now: the quorum's people, less the requester, the suppliers of values and those who voted (additive).</summary>
     [Id(25)] public ImmutableArray<string> MayDecide { get; init; } = [];
 
     /// <summary>What asked for the session and why; absent for a person who gave no reason (additive).</summary>
@@ -132,6 +132,9 @@ public sealed record ApprovalItem : ApprovalView, IApproval
 
     /// <summary>In lists that name a step once which is repeated for other hosts: how many steps it covers (additive).</summary>
     [Id(29), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? StepCount { get; init; }
+
+    /// <summary>People who cannot approve because a covered step depends on their answer; absent if there are none (additive).</summary>
+    [Id(30), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> ValuesSuppliedBy { get; init; }
 
     public ApprovalItem() { }
 
@@ -149,6 +152,7 @@ public sealed record ApprovalItem : ApprovalView, IApproval
         Environment = request.Environment;
         RequestedBy = request.RequestedBy;
         RequestedByOwner = request.RequestedByOwner;
+        ValuesSuppliedBy = request.ValuesSuppliedBy;
         Origin = request.Origin;
         Successor = successor;
         Steps = request.Steps.IsDefault ? [] : request.Steps;

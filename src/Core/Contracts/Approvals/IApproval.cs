@@ -15,6 +15,9 @@ public interface IApproval
     /// <summary>For a service account that started the session, the person that owns it.</summary>
     string? RequestedByOwner { get; }
 
+    /// <summary>People who cannot approve because a covered step depends on their answer. Default: nobody.</summary>
+    ImmutableArray<string> ValuesSuppliedBy { get; }
+
     /// <summary>Votes so far, in order.</summary>
     ImmutableArray<ApprovalVote> Votes { get; }
 }

@@ -14,7 +14,7 @@ public static class Eligibility
         if (approval.State == ApprovalState.Expired) return "approval_expired";
         if (actor.IsProgram) return "person_required";
         if (!actor.Holds(QuorumJudge.ApproverRole)) return "forbidden";
-        if (IsRequester(approval, actor)) return "self_approval";
+        if (IsRequester(approval, actor) || HasSuppliedValue(approval, actor.Subject)) return "self_approval";
         if (HasVoted(approval, actor)) return "already_voted";
         return Counts(approval, actor, isInFavour: true) ? null : "not_eligible";
     }
@@ -22,6 +22,10 @@ public static class Eligibility
     /// <summary>Whether the person behind the actor started the session.</summary>
     public static bool IsRequester(IApproval approval, Actor actor) =>
         actor.Person == Requester(approval) || actor.Person == approval.RequestedBy || actor.Subject == approval.RequestedBy;
+
+    /// <summary>Whether a covered step depends on the person's answer. The session refuses that person's approval, even under break-glass.</summary>
+    public static bool HasSuppliedValue(IApproval approval, string person) =>
+        !approval.ValuesSuppliedBy.IsDefault && approval.ValuesSuppliedBy.Contains(person);
 
     /// <summary>Whether the person behind the actor has voted, through whatever account.</summary>
     public static bool HasVoted(IApproval approval, Actor actor) =>
@@ -49,7 +53,8 @@ public static class Eligibility
     /// <summary>Whose vote could still bring the quorum nearer.</summary>
     public static ImmutableArray<string> MayDecide(IApproval approval, ImmutableArray<Subject> people) =>
         QuorumExpression.TryParse(approval.Quorum, out var quorum, out _)
-            ? [.. QuorumJudge.Eligible(quorum, people, Requester(approval)).Except(approval.Votes.Select(v => v.By))]
+            ? [.. QuorumJudge.Eligible(quorum, people, Requester(approval))
+                .Except(approval.Votes.Select(v => v.By)).Where(person => !HasSuppliedValue(approval, person))]
             : [];
 
     private static string Requester(IApproval approval) => approval.RequestedByOwner ?? approval.RequestedBy;

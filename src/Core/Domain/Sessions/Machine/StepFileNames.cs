@@ -6,8 +6,8 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>
-/// Finds the files that a step's commands name. Only names count, not directories or machines, so a match errs on the safe side. A file that a
-/// program opens without being told its name cannot be found.
+/// Finds the files that a step's commands name. Only names count, not directories or machines, so a match errs on the safe side. <see cref="SuppliedFiles"/>
+/// covers the files that a program opens without being given their names.
 /// </summary>
 internal static partial class StepFileNames
 {
@@ -55,6 +55,9 @@ internal static partial class StepFileNames
             || patterns.Exists(pattern => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false)));
     }
 
+    /// <summary>Whether the step may give a file a second name.</summary>
+    public static bool MayCreateLinks(PlannedStep step) => GetTexts(step).Any(LinkCommand().IsMatch);
+
     /// <summary>The step's commands. Values of earlier steps are in place as far as they are known.</summary>
     private static IEnumerable<string> GetTexts(PlannedStep step) =>
         new[] { step.Command, step.Rollback is { Ask: null } rollback ? rollback.Command : null, step.Preview?.Command }
@@ -75,6 +78,9 @@ internal static partial class StepFileNames
     [GeneratedRegex("""(>\|?\s*|\s(-[A-Za-z]*[oO]|-f|-out|--out[a-z-]*|--[a-z-]*file)[\s=]+)['"]?(?<file>[^\s'"`;|&<>()]+)""",
         RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
     private static partial Regex Destination();
+
+    [GeneratedRegex(@"(^|[\s;&|(/'""])(ln|link)\s", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
+    private static partial Regex LinkCommand();
 
     /// <summary>A redirection to a variable, or a script that opens files.</summary>
     [GeneratedRegex(@">\|?\s*[^\s;|&]*\$|\b(open|write[A-Za-z_]*)\s*\(", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]

@@ -13,47 +13,57 @@ internal static class SuppliedValues
         return answered.Count == 0 ? null : FindDerived(session.Plan, answered, steps);
     }
 
+    /// <summary>The people from whose answers one of <paramref name="steps"/> derives; default if there are none.</summary>
+    public static ImmutableArray<string> FindSuppliers(Session session, ImmutableArray<int> steps)
+    {
+        ImmutableArray<string> people =
+        [
+            .. session.Steps.SelectMany(s => s.AnsweredBy).Distinct(StringComparer.Ordinal)
+                .Where(person => person != "system" && FindDerived(session, person, steps) is not null),
+        ];
+        return people.IsEmpty ? default : people;
+    }
+
     /// <summary>The first of <paramref name="steps"/> that derives from an answer to one of <paramref name="questions"/>.</summary>
     public static (int Step, int Question)? FindDerived(SessionPlan plan, IReadOnlySet<int> questions, IEnumerable<int> steps)
     {
         var wanted = steps.ToHashSet();
         var last = wanted.DefaultIfEmpty().Max();
-        // Step ids and file names that carry an answer, each with the step that asked.
+        // Ids of the steps that derive from an answer, each with the step that asked.
         var ids = new Dictionary<string, int>(StringComparer.Ordinal);
-        var files = new Dictionary<string, int>(StringComparer.Ordinal);
+        var files = new SuppliedFiles();
         foreach (var step in plan.Steps.Take(last).Where(s => s.Omitted is null))
         {
-            var origin = questions.Contains(step.Number) ? step.Number : FindOrigin(step, ids, files);
-            if (origin is not { } question) continue;
+            files.TrackLinks(step);
+            var ofValue = questions.Contains(step.Number) ? step.Number : FindOrigin(FindValueNames(step), ids) ?? files.FindOrigin(step);
+            if ((ofValue ?? FindOrigin(FindConditionNames(step), ids)) is not { } question) continue;
             if (step.Ask is null && wanted.Contains(step.Number)) return (step.Number, question);
             if (step.StepId is { } id) ids.TryAdd(id, question);
-            foreach (var name in StepFileNames.FindWritten(step)) files.TryAdd(name, question);
+            files.AddNamed(step, question);
+            // A condition only decides whether the step runs. The step's programs never see the value, so they cannot store it.
+            if (ofValue is not null) files.AddUnnamed(step, question);
         }
 
         return null;
     }
 
-    private static int? FindOrigin(PlannedStep step, Dictionary<string, int> ids, Dictionary<string, int> files)
+    private static int? FindOrigin(IEnumerable<string> names, Dictionary<string, int> ids)
     {
         if (ids.Count == 0) return null;
-        foreach (var reference in FindReferences(step))
+        foreach (var words in names.Select(name => name.Split('.')).Where(words => words[0] == "steps"))
         {
             // A condition that names no step, as steps['a'] or steps.exists(...) do, may read any of them.
-            if (reference is null) return ids.Values.Min();
-            if (ids.TryGetValue(reference, out var question)) return question;
+            if (words is [_] or [_, "all" or "exists" or "exists_one" or "filter" or "map", ..]) return ids.Values.Min();
+            if (ids.TryGetValue(words[1], out var question)) return question;
         }
 
-        return files.Count > 0 && StepFileNames.FindRead(step, files.Keys) is { } file ? files[file] : null;
+        return null;
     }
 
-    /// <summary>Ids of the steps whose results the command, rollback, preview, condition or runbook arguments of a step read.</summary>
-    private static IEnumerable<string?> FindReferences(PlannedStep step)
-    {
-        if (step.Template is not { } template) return [];
-        var ofCondition = template.When is { } when ? StepCondition.Parse(when, out _, out _)?.Needs ?? ["steps"] : [];
-        return template.Needs.Concat(FoundArguments.Needs(template)).Concat(ofCondition)
-            .Select(name => name.Split('.'))
-            .Where(words => words[0] == "steps")
-            .Select(words => words.Length > 1 && words[1] is not ("all" or "exists" or "exists_one" or "filter" or "map") ? words[1] : null);
-    }
+    /// <summary>The values that the command, rollback, preview or runbook arguments of a step read.</summary>
+    private static IEnumerable<string> FindValueNames(PlannedStep step) =>
+        step.Template is { } template ? template.Needs.Concat(FoundArguments.Needs(template)) : [];
+
+    private static ImmutableArray<string> FindConditionNames(PlannedStep step) =>
+        step.Template?.When is { } when ? StepCondition.Parse(when, out _, out _)?.Needs ?? ["steps"] : [];
 }

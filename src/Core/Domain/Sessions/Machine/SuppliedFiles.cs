@@ -1,0 +1,58 @@
+using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
+
+/// <summary>
+/// Tracks the files that may contain a person's answer. Files are matched by name. When a program may write or read files that its command does
+/// not name, all files on that machine count.
+/// </summary>
+internal sealed class SuppliedFiles
+{
+    /// <summary>Stands for the run's workspace and the worker's machine. No host has this name.</summary>
+    private const string Worker = "";
+
+    // Each entry has the number of the step that asked.
+    private readonly Dictionary<string, int> _names = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (FileReach Written, int Question)> _machines = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _machinesWithLinks = new(StringComparer.Ordinal);
+
+    /// <summary>Records where a step creates links: there, different names can refer to one file.</summary>
+    public void TrackLinks(PlannedStep step)
+    {
+        if (StepFileNames.MayCreateLinks(step)) _machinesWithLinks.UnionWith(GetMachines(step));
+    }
+
+    /// <summary>Records the files that the step's commands name as destinations.</summary>
+    public void AddNamed(PlannedStep step, int question)
+    {
+        foreach (var name in StepFileNames.FindWritten(step)) _names.TryAdd(name, question);
+    }
+
+    /// <summary>Records the machines on which the step may write a file.</summary>
+    public void AddUnnamed(PlannedStep step, int question)
+    {
+        var written = StepFileAccess.Analyze(step).Writes;
+        if (written == FileReach.None) return;
+        foreach (var machine in GetMachines(step))
+        {
+            var reach = _machinesWithLinks.Contains(machine) ? FileReach.Any : written;
+            if (reach > _machines.GetValueOrDefault(machine).Written) _machines[machine] = (reach, question);
+        }
+    }
+
+    /// <summary>Returns the question whose answer the step may read from a file; null if there is none.</summary>
+    public int? FindOrigin(PlannedStep step)
+    {
+        if (_names.Count > 0 && StepFileNames.FindRead(step, _names.Keys) is { } name) return _names[name];
+        var machines = GetMachines(step).Where(_machines.ContainsKey).ToList();
+        var read = machines.Count == 0 ? FileReach.None : StepFileAccess.Analyze(step).Reads;
+        if (read == FileReach.None) return null;
+        var shared = machines.Find(m => read == FileReach.Any || _machines[m].Written == FileReach.Any || _machinesWithLinks.Contains(m));
+        return shared is null ? null : _machines[shared].Question;
+    }
+
+    /// <summary>A playbook uses the workspace as well as its hosts.</summary>
+    private static IEnumerable<string> GetMachines(PlannedStep step) =>
+        step.Hosts.IsDefaultOrEmpty ? [Worker] : step.Hosts.Select(host => host.Name).Concat(step.Connector == "ansible" ? [Worker] : []);
+}
