@@ -1,37 +1,28 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Queries;
-using Cavra.Actors.Redaction;
-using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Silo.Hosting;
 using Cavra.Actors.Silo.Settings;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
 /// <summary>The API host's settings, read once at start. Names are those of the environment less the prefix <c>CAVRA_</c>.</summary>
-internal sealed record ApiSettings
+internal sealed record ApiSettings : ServerSettings
 {
-    /// <summary>Where the installation's files are.</summary>
-    public required DataDirectory Data { get; init; }
+    public ApiSettings()
+    {
+    }
+
+    [SetsRequiredMembers]
+    private ApiSettings(ServerSettings server)
+        : base(server)
+    {
+    }
 
     /// <summary>File of the installation's key; null takes the data directory's.</summary>
     public string? KeyFile { get; init; }
-
-    /// <summary>This process' name among those that share the data directory.</summary>
-    public string Host { get; init; } = DataDirectory.DefaultHost;
-
-    /// <summary>What of a cluster this process is.</summary>
-    public ClusterRole Role { get; init; }
-
-    /// <summary>Whether this process is there for the private PostgreSQL and nothing else.</summary>
-    public bool HoldsDatabaseOnly => Role == ClusterRole.Database;
-
-    /// <summary>Where this process says how it is reached.</summary>
-    public string DevFile => Data.DevFileOf(Host);
-
-    /// <summary>Where the API listens.</summary>
-    public IPAddress ApiAddress { get; init; } = IPAddress.Loopback;
 
     /// <summary>Where the agents' ports listen.</summary>
     public IPAddress AgentAddress { get; init; } = IPAddress.Loopback;
@@ -42,17 +33,12 @@ internal sealed record ApiSettings
     /// <summary>Names and addresses by which workers reach the agent port, beside the machine's own.</summary>
     public ImmutableArray<string> AgentNames { get; init; } = [];
 
-    /// <summary>Port of the API; 0 takes a free one.</summary>
-    public int ApiPort { get; init; }
-
     /// <summary>Port of the agents; 0 takes a free one.</summary>
     public int AgentPort { get; init; }
 
-    /// <summary>Address of its own for <c>/metrics</c>, if any.</summary>
-    public IPEndPoint? MetricsAddress { get; init; }
-
-    /// <summary>JWKS file or URL of a real issuer; null for the development issuer.</summary>
-    public string? Jwks { get; init; }
+    /// <inheritdoc/>
+    public override ImmutableArray<Listener> Listeners =>
+        [.. base.Listeners, new(new IPEndPoint(AgentAddress, AgentPort), HostSettings.AgentAddress, HostSettings.AgentPort)];
 
     /// <summary>Claim <c>iss</c> that tokens must have.</summary>
     public string Issuer { get; init; } = DevelopmentIssuer.DefaultIssuer;
@@ -105,9 +91,6 @@ internal sealed record ApiSettings
     /// <summary>Proxies whose word on a request's origin counts.</summary>
     public ImmutableArray<IPNetwork> TrustedProxies { get; init; } = [];
 
-    /// <summary>Shift of this process' clock; development issuer only.</summary>
-    public TimeSpan ClockOffset { get; init; }
-
     /// <summary>Interval of pings to workers (<c>WORKERS:PING</c>); three missed lose the channel.</summary>
     public TimeSpan WorkerPing { get; init; }
 
@@ -120,14 +103,8 @@ internal sealed record ApiSettings
     /// <summary>How soon after a lost channel a worker's sessions may go to others, told to workers as their lease.</summary>
     public TimeSpan WorkerFailoverGrace { get; init; }
 
-    /// <summary>What is masked in what workers send, before it is stored.</summary>
-    public RedactionRules Redaction { get; init; } = RedactionRules.BuiltIn;
-
     /// <summary>Bytes that the files may take which steps keep.</summary>
     public KeptFileSettings KeptFiles { get; init; } = new(new KeptFileLimits(0, 0, 0));
-
-    /// <summary>Whether the development issuer signs the tokens.</summary>
-    public bool IsDevelopment => Jwks is null;
 
     /// <summary>
     /// Whether an origin is this installation's own: the host that the request was sent to, or the public address, which a proxy may have replaced by
@@ -140,28 +117,21 @@ internal sealed record ApiSettings
 
     /// <summary>Reads the settings.</summary>
     /// <exception cref="SettingException">One of them is wrong; the message names it and says what would be right.</exception>
-    public static ApiSettings Read(IConfiguration configuration, string currentDirectory)
+    public static new ApiSettings Read(IConfiguration configuration, string currentDirectory)
     {
         var workers = SiloSettings.ReadWorkers(configuration);
-        var cluster = ClusterSettings.Read(configuration);
-        var settings = new ApiSettings
+        var server = ServerSettings.Read(configuration, currentDirectory);
+        var settings = new ApiSettings(server)
         {
-            Data = DataDirectory.From(HostSettings.Data.Text(configuration), currentDirectory),
             KeyFile = SettingTable.KeyFile.Text(configuration) is { } key ? Path.GetFullPath(key, currentDirectory) : null,
-            Host = Name(configuration, cluster),
-            Role = cluster.Role,
-            ApiAddress = HostSettings.ApiAddress.Value(configuration),
             AgentAddress = HostSettings.AgentAddress.Value(configuration),
             AgentTls = AgentTls.Read(configuration, currentDirectory),
             AgentNames = Hosts(configuration, HostSettings.AgentNames),
-            ApiPort = HostSettings.ApiPort.Value(configuration),
             AgentPort = HostSettings.AgentPort.Value(configuration),
-            MetricsAddress = Address(configuration, HostSettings.MetricsAddress),
-            Jwks = HostSettings.Jwks.Text(configuration),
             Issuer = HostSettings.Issuer.Text(configuration)!,
             Audiences = [.. HostSettings.Audience.Text(configuration)!.Split(',', StringSplitOptions.TrimEntries)],
             // The development issuer makes this API's own tokens.
-            Claims = HostSettings.Jwks.Text(configuration) is null ? ClaimMap.Default : ClaimSettings.Read(configuration),
+            Claims = server.IsDevelopment ? ClaimMap.Default : ClaimSettings.Read(configuration),
             ConsoleClient = HostSettings.ConsoleClient.Text(configuration),
             ConsoleSecret = HostSettings.ConsoleSecret.Text(configuration) is { } secret ? Path.GetFullPath(secret, currentDirectory) : null,
             ConsoleScope = HostSettings.ConsoleScope.Text(configuration)!,
@@ -174,16 +144,12 @@ internal sealed record ApiSettings
             RateBurst = HostSettings.RateBurst.Value(configuration),
             AllowedOrigins = [.. Parts(configuration, HostSettings.AllowedOrigins)],
             TrustedProxies = [.. Parts(configuration, HostSettings.TrustedProxies).Select(Network)],
-            ClockOffset = Offset(configuration),
             WorkerPing = workers.Ping,
             WorkerHeartbeat = workers.Heartbeat,
             WorkerOfflineAfter = workers.OfflineAfter,
             WorkerFailoverGrace = workers.FailoverGrace,
-            Redaction = Patterns(configuration, currentDirectory),
             KeptFiles = KeptFileSettings.Read(configuration),
         };
-        if (settings.ClockOffset != TimeSpan.Zero && !settings.IsDevelopment)
-            throw new SettingException("CAVRA_CLOCK_OFFSET", "shifts the clock and is for the development issuer only; CAVRA_JWKS names a real one");
         var needsIssuer = settings.ConsoleClient is not null ? HostSettings.ConsoleClient
             : settings.AgentClients.IsEmpty ? null : HostSettings.AgentClients;
         if (
@@ -196,53 +162,20 @@ internal sealed record ApiSettings
         )
             throw new SettingException(
                 needsIssuer.Variable,
-                $"needs an issuer to sign in at: set {HostSettings.Issuer.Variable} to its address and {HostSettings.Jwks.Variable} to its keys"
+                $"needs an issuer to sign in at: set {HostSettings.Issuer.Variable} to its address and {ServerSettingTable.Jwks.Variable} to its keys"
             );
         if (settings.ConsoleSecret is { } file && !File.Exists(file))
             throw new SettingException(HostSettings.ConsoleSecret.Variable, $"names {file}, which does not exist");
         // Tokens of the development issuer lie in a file, and the API speaks plain HTTP: neither is for a network unless somebody says that he knows.
         if (
             !IPAddress.IsLoopback(settings.ApiAddress)
-            && settings is { IsDevelopment: true, DevelopmentAnywhere: false, Role: not (ClusterRole.Silo or ClusterRole.Worker) }
+            && settings is { IsDevelopment: true, DevelopmentAnywhere: false, Role: not ClusterRole.Worker }
         )
             throw new SettingException(
-                HostSettings.ApiAddress.Variable,
-                $"is {settings.ApiAddress}, beyond this machine, and the tokens are the development issuer's. Set {HostSettings.Jwks.Variable} to your issuer's keys, or {HostSettings.DevelopmentAnywhere.Variable}=true where nobody else reaches the port"
+                ServerSettingTable.ApiAddress.Variable,
+                $"is {settings.ApiAddress}, beyond this machine, and the tokens are the development issuer's. Set {ServerSettingTable.Jwks.Variable} to your issuer's keys, or {HostSettings.DevelopmentAnywhere.Variable}=true where nobody else reaches the port"
             );
         return settings;
-    }
-
-    private static string Name(IConfiguration configuration, ClusterSettings cluster)
-    {
-        if (HostSettings.Host.Text(configuration) is not { } name)
-            return cluster.IsShared
-                ? string.Concat(Environment.MachineName.ToLowerInvariant().Select(c => char.IsAsciiLetterOrDigit(c) ? c : '-'))
-                : DataDirectory.DefaultHost;
-        return name.Length <= 64 && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-')
-            ? name
-            : throw HostSettings.Host.Wrong(name);
-    }
-
-    private static TimeSpan Offset(IConfiguration configuration)
-    {
-        var text = HostSettings.ClockOffset.Text(configuration)!;
-        var negative = text.StartsWith('-');
-        return DurationText.TryParse(text.TrimStart('+', '-'), out var duration)
-            ? (negative ? -duration : duration)
-            : throw HostSettings.ClockOffset.Wrong(text);
-    }
-
-    private static RedactionRules Patterns(IConfiguration configuration, string currentDirectory)
-    {
-        if (HostSettings.RedactionPatterns.Text(configuration) is not { } path) return RedactionRules.BuiltIn;
-        try
-        {
-            return RedactionRules.Load(Path.GetFullPath(path, currentDirectory));
-        }
-        catch (RedactionRulesException error)
-        {
-            throw new SettingException("CAVRA_REDACTION__PATTERNS", $"names {path}, which cannot be used: {error.Message}");
-        }
     }
 
     private static ImmutableArray<string> Hosts(IConfiguration configuration, Setting setting)
@@ -258,10 +191,4 @@ internal sealed record ApiSettings
         IPAddress.TryParse(text, out var address) ? new IPNetwork(address, address.GetAddressBytes().Length * 8)
         : IPNetwork.TryParse(text, out var network) ? network
         : throw HostSettings.TrustedProxies.Wrong(text);
-
-    private static IPEndPoint? Address(IConfiguration configuration, Setting setting)
-    {
-        if (setting.Text(configuration) is not { } text) return null;
-        return IPEndPoint.TryParse(text, out var address) ? address : throw setting.Wrong(text);
-    }
 }

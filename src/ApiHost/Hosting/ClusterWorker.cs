@@ -1,10 +1,10 @@
-using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.ApiHost.Workers;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Hosts.Certificates;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks.StepConnectors.Host;
+using Cavra.Actors.Silo.Hosting.Health;
 using Cavra.Actors.Silo.Settings;
 using Cavra.Actors.WorkerAgent.Assignments;
 using Cavra.Actors.WorkerAgent.Channel;

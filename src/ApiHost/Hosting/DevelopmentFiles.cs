@@ -1,11 +1,9 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Cavra.Actors.Identity;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Silo.Subjects;
-using Cavra.Actors.Subjects;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
@@ -14,27 +12,10 @@ namespace Cavra.Actors.ApiHost.Hosting;
 /// </summary>
 internal static class DevelopmentFiles
 {
-    private const string Tenant = "demo";
     private static readonly TimeSpan Month = TimeSpan.FromDays(30);
 
-    /// <summary>The tokens of <c>dev.json</c>: name, tenant, roles and groups.</summary>
-    public static readonly ImmutableArray<(string Name, string Tenant, ImmutableArray<string> Roles)> People =
-    [
-        ("all_roles", Tenant, ["viewer", "operator", "approver", "admin", "auditor", "sre", "dba"]),
-        ("viewer", Tenant, ["viewer"]),
-        ("operator", Tenant, ["operator"]),
-        ("operator2", Tenant, ["operator"]),
-        ("approver", Tenant, ["approver", "sre"]),
-        ("approver2", Tenant, ["approver", "sre", "dba"]),
-        ("operator_approver", Tenant, ["operator", "approver", "sre"]),
-        ("admin", Tenant, ["admin"]),
-        ("admin2", Tenant, ["admin"]),
-        ("auditor", Tenant, ["auditor"]),
-        ("other_tenant", "other", ["operator", "approver"]),
-    ];
-
-    /// <summary>The same for the directory: quorums count them from the start.</summary>
-    public static DevelopmentSubjects Subjects => new([.. People.Select(p => (new TenantId(p.Tenant), new Subject(p.Name, p.Roles)))]);
+    /// <summary>The users that have a token in <c>dev.json</c>.</summary>
+    public static ImmutableArray<(string Name, string Tenant, ImmutableArray<string> Roles)> People => DevelopmentUsers.All;
 
     /// <summary>Writes key, certificate and CA for each local worker that has none, or whose certificate is not good for another month.</summary>
     public static void WriteWorkers(ApiSettings settings, WorkerAuthorities authorities, TimeProvider time)
@@ -66,19 +47,11 @@ internal static class DevelopmentFiles
     public static DevFile Write(
         ApiSettings settings, string api, string agent, string database, DevelopmentIssuer? issuer, TimeProvider time, LoadedCertificate? port = null)
     {
-        var data = settings.Data;
-        var file = new DevFile
+        var file = settings.CreateDevFile(api, database) with
         {
-            Api = api,
             Agent = agent,
             AgentHosts = port is null || IPAddress.IsLoopback(settings.AgentAddress) ? null : string.Join(',', port.Hosts),
-            Console = api + "/",
-            AgentCa = settings.AgentTls?.Authority ?? data.WorkerAuthorityCertificate,
-            Jwks = settings.Jwks ?? data.Jwks,
-            DataDir = data.Root,
-            Database = database,
-            Logs = data.Logs,
-            Pids = data.PidsFile,
+            AgentCa = settings.AgentTls?.Authority ?? settings.Data.WorkerAuthorityCertificate,
             Tokens = issuer is null ? ImmutableSortedDictionary<string, string>.Empty : Tokens(settings, issuer, time),
         };
         file.Write(settings.DevFile);

@@ -1,5 +1,4 @@
 using System.Net;
-using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Silo.Settings;
 using Cavra.Actors.WorkerAgent.Hosting;
@@ -9,17 +8,8 @@ namespace Cavra.Actors.ApiHost.Hosting;
 /// <summary>The API host's own settings, in the order of the docs.</summary>
 internal static class HostSettings
 {
-    private const string Interface = "an IP address of this machine; 0.0.0.0 for all of them";
-
-    public static readonly Setting Data = new("DATA", DataDirectory.DefaultName, "a path",
-        "The data directory: private PostgreSQL, keys, journals, dev.json.");
-    public static readonly Setting Host = new("HOST", "", "1 to 64 small letters, digits and -",
-        "Name of this process: its log is NAME.log, its dev.json dev-NAME.json. Default: api, in a cluster the machine's name.");
-    public static readonly Setting<IPAddress> ApiAddress = Setting.Address("API_ADDRESS", Interface,
-        "Where the API listens, with plain HTTP. For other machines use a proxy that ends TLS, and your own issuer (CAVRA_JWKS).");
-    public static readonly Setting<int> ApiPort = Setting.Number("API_PORT", 8080, 0, 65535,
-        "Port of the API; 0 takes a free one, which dev.json names.");
-    public static readonly Setting<IPAddress> AgentAddress = Setting.Address("AGENT_ADDRESS", Interface, "Where the port for workers listens.");
+    public static readonly Setting<IPAddress> AgentAddress = Setting.Address("AGENT_ADDRESS", ServerSettingTable.ApiAddress.Bounds,
+        "Where the port for workers listens.");
     public static readonly Setting<int> AgentPort = Setting.Number("AGENT_PORT", 8443, 0, 65535, "Port for workers (mTLS); 0 takes a free one.");
     public static readonly Setting AgentCertificate = new("AGENT_TLS:CERT", "", "a path",
         "PEM of the agent port's certificate. Default: the installation's own CA signs one at each start.");
@@ -30,11 +20,7 @@ internal static class HostSettings
         "Further names in the agent port's certificate, when the installation's own CA signs it.");
     public static readonly Setting<bool> DevelopmentAnywhere = Setting.Flag("API:DEVELOPMENT_ISSUER_ANYWHERE",
         "Lets a host with the development issuer listen beyond loopback, e.g. in a container.");
-    public static readonly Setting MetricsAddress = new("METRICS_ADDRESS", "", "an address and port such as 127.0.0.1:9464",
-        "Serves /metrics here instead.");
     public static readonly Setting<int> LocalWorkers = Setting.Number("WORKERS", 1, 0, 64, "Workers that `cavra up` starts.");
-    public static readonly Setting Jwks = new("JWKS", "", "a file or URL",
-        "Keys of the JWT issuer. Default: the data directory's development issuer.");
     public static readonly Setting Issuer = new("ISSUER", DevelopmentIssuer.DefaultIssuer, "text", "The claim `iss` of tokens.");
     public static readonly Setting Audience = new("AUDIENCE", DevelopmentIssuer.DefaultAudience, "text; several separated by commas",
         "Tokens need one of these in `aud`.");
@@ -67,10 +53,6 @@ internal static class HostSettings
         "Further origins that may open sockets, besides the host's and CAVRA_PUBLIC_URL.");
     public static readonly Setting TrustedProxies = new("API:TRUSTED_PROXIES", "", "addresses and networks such as 10.1.0.0/16, separated by commas",
         "Proxies whose X-Forwarded-For and X-Forwarded-Proto count (docs/guides/install.md).");
-    public static readonly Setting ClockOffset = new("CLOCK_OFFSET", "0s", "a duration such as 90s, +3h or -00:10:00",
-        "Shifts the clock, for tests; development issuer only.");
-    public static readonly Setting RedactionPatterns = new("REDACTION:PATTERNS", "", "a path",
-        "File of further patterns to mask in output (docs/reference/redaction.md). Also for workers.");
     public static readonly Setting SandboxMac = new("SANDBOX:MAC", "", "available",
         "Accepts a kernel without AppArmor for prod-critical. This and the next two are also for workers.");
     public static readonly Setting SandboxUser = new("SANDBOX:UID", $"{AgentOptions.Default.StepUserId}", "a number that is nobody's",
@@ -84,7 +66,7 @@ internal static class HostSettings
     public static readonly Setting LogStdout = new("LOG_STDOUT", "", "off", "Logs to the file only.");
 
     /// <summary>All of them.</summary>
-    public static IReadOnlyList<Setting> All { get; } = [.. Setting.In(typeof(HostSettings)), .. VaultSettings.All];
+    public static IReadOnlyList<Setting> All { get; } = [.. ServerSettingTable.All, .. Setting.In(typeof(HostSettings)), .. VaultSettings.All];
 
     private static Setting Groups(string role) => new($"ROLES:{role}", "", "groups, separated by commas, or by semicolons where names have commas",
         $"Groups with the role {role.ToLowerInvariant()}. If one of these five is set, roles come from them alone.");

@@ -61,7 +61,6 @@ internal static class RouteMap
         .AddSingleton<CertificateWatch>()
         .AddSingleton<InstallationGauges>()
         .AddHostedService(s => s.GetRequiredService<InstallationGauges>())
-        .AddSingleton<Readiness>()
         .AddSingleton<HealthRoutes>()
         .AddSingleton<IdempotentRequests>()
         .AddSingleton<OwnSession>()

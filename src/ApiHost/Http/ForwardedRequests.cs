@@ -68,7 +68,7 @@ internal static class ForwardedRequests
     }
 
     /// <summary>HEAD is GET without the body, which the server leaves out by itself. Load balancers and monitors ask so.</summary>
-    public static Task AnswerHead(HttpContext context, RequestDelegate next)
+    private static Task AnswerHead(HttpContext context, RequestDelegate next)
     {
         if (HttpMethods.IsHead(context.Request.Method)) context.Request.Method = HttpMethods.Get;
         return next(context);

@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Installation.Keys;
+using Cavra.Actors.Silo.Hosting;
 using Cavra.Actors.Silo.Settings;
 using Cavra.Actors.Testing.Keys;
 using Microsoft.Extensions.Configuration;
@@ -159,9 +160,9 @@ public sealed class HostTests
     [Fact]
     public void UnknownArgumentOrMissingFile_IsSaid()
     {
-        Should.Throw<SettingException>(() => HostBuilding.Configure(["--confg", "x"], null)).Message.ShouldContain("--confg");
+        Should.Throw<SettingException>(() => ServerConfiguration.Load(["--confg", "x"])).Message.ShouldContain("--confg");
         Should
-            .Throw<SettingException>(() => HostBuilding.Configure(["--config", "/nonexistent.json"], null))
+            .Throw<SettingException>(() => ServerConfiguration.Load(["--config", "/nonexistent.json"]))
             .Message.ShouldContain("/nonexistent.json");
     }
 

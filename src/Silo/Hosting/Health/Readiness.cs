@@ -1,15 +1,15 @@
-namespace Cavra.Actors.ApiHost.Hosting.Health;
+namespace Cavra.Actors.Silo.Hosting.Health;
 
 /// <summary>One thing that the host cannot do without.</summary>
 /// <param name="Name">Its name in <c>/readyz</c>.</param>
 /// <param name="Probe">Completes when it answers, else throws.</param>
-internal sealed record ReadinessProbe(string Name, Func<CancellationToken, Task> Probe);
+public sealed record ReadinessProbe(string Name, Func<CancellationToken, Task> Probe);
 
 /// <summary>Why something is not ready, in words that everybody may read: no host, user or path.</summary>
-internal sealed class NotReadyException(string message) : Exception(message);
+public sealed class NotReadyException(string message) : Exception(message);
 
 /// <summary>Asks every probe, each at most two seconds.</summary>
-internal sealed class Readiness(IEnumerable<ReadinessProbe> probes, TimeProvider time)
+public sealed class Readiness(IEnumerable<ReadinessProbe> probes, TimeProvider time)
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(2);
 

@@ -1,10 +1,10 @@
-using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Silo.Lifetime;
+using Microsoft.Extensions.DependencyInjection;
 
-namespace Cavra.Actors.ApiHost.Hosting;
+namespace Cavra.Actors.Silo.Hosting.Health;
 
 /// <summary>
 /// What <c>/readyz</c> asks of every host: a start that is over, a database that answers and writes, room on the disk, and grains that run.
@@ -25,7 +25,7 @@ internal static class HostReadiness
             var problem = await s.GetRequiredService<SiloStorage>().Storage.FindWriteProblemAsync(cancellationToken);
             if (problem is not null) throw new NotReadyException(problem);
         }));
-        services.AddSingleton(s => new ReadinessProbe("disk", _ => DataDisk.Check(s.GetRequiredService<ApiSettings>().Data.Root)));
+        services.AddSingleton(s => new ReadinessProbe("disk", _ => DataDisk.Check(s.GetRequiredService<ServerSettings>().Data.Root)));
         services.AddSingleton(s => new ReadinessProbe("runtime", _ =>
             s.GetRequiredService<IGrainFactory>().GetGrain<IFeatureFlags>("all").IsEnabled(FeatureFlagNames.WorkerOrchestration, Tenant)
         ));

@@ -1,12 +1,10 @@
 using Cavra.Actors.Silo.Settings;
+using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.ApiHost.Hosting;
+namespace Cavra.Actors.Silo.Hosting;
 
-internal sealed partial class RunningApi
+public sealed partial class ServerHost
 {
-    [LoggerMessage(5000, LogLevel.Information, "The API listens on {Api}, the agent port on {Agent}; data in {DataDirectory}")]
-    private static partial void Started(ILogger logger, string api, string agent, string dataDirectory);
-
     [LoggerMessage(5007, LogLevel.Information, "The {Role} runs; health and metrics on {Address}")]
     private static partial void StartedWithoutApi(ILogger logger, ClusterRole role, string address);
 

@@ -1,7 +1,9 @@
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Telemetry.Logging;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.ApiHost.Hosting.Logging;
+namespace Cavra.Actors.Silo.Hosting.Logging;
 
 /// <summary>
 /// Where the host's log lines go: <c>LOGS/api.log</c> (of a host with another name, its own), and standard output when that is not a terminal.

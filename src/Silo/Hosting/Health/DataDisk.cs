@@ -1,4 +1,4 @@
-namespace Cavra.Actors.ApiHost.Hosting.Health;
+namespace Cavra.Actors.Silo.Hosting.Health;
 
 /// <summary>
 /// The disk of the data directory: evidence anchors, sealed credentials and, with the private PostgreSQL, the database need room on it.

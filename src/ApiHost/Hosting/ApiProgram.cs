@@ -1,0 +1,42 @@
+using Cavra.Actors.Installation.Network;
+using Cavra.Actors.Installation.Runtime;
+using Cavra.Actors.Silo.Hosting;
+using Cavra.Actors.Silo.Settings;
+
+namespace Cavra.Actors.ApiHost.Hosting;
+
+/// <summary>The API host program. It runs the <c>both</c>, <c>client</c> and <c>worker</c> roles and delegates the others to the silo.</summary>
+internal static class ApiProgram
+{
+    /// <summary>The default service name in traces.</summary>
+    public const string ServiceName = "cavra-api";
+
+    /// <summary>Runs the program until it is stopped, and returns its exit code.</summary>
+    public static async Task<int> RunAsync(string[] arguments)
+    {
+        LoopbackBypass.Use();
+        ServerSettings? settings = null;
+        try
+        {
+            var configuration = ServerConfiguration.Load(arguments);
+            if (SiloProgram.SupportsRole(SettingTable.ClusterRole.Value(configuration)))
+            {
+                settings = ServerSettings.Read(configuration, Environment.CurrentDirectory);
+                await SiloProgram.RunRoleAsync(settings, configuration, ServiceName);
+                return 0;
+            }
+
+            var apiSettings = ApiSettings.Read(configuration, Environment.CurrentDirectory);
+            settings = apiSettings;
+            using var memory = IdleMemory.Start();
+            await using var host = await RunningApi.Start(apiSettings, configuration);
+            await host.Ended();
+            return 0;
+        }
+        catch (Exception e) when (StartProblem.Explain(e, settings) is { } explanation)
+        {
+            await Console.Error.WriteLineAsync("cavra api: error: " + explanation);
+            return 1;
+        }
+    }
+}

@@ -1,0 +1,139 @@
+using System.Net;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Redaction;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Silo.Settings;
+using Microsoft.Extensions.Configuration;
+
+namespace Cavra.Actors.Silo.Hosting;
+
+/// <summary>The settings of a server process in any role, read once at startup.</summary>
+public record ServerSettings
+{
+    private const int MaxNameLength = 64;
+
+    /// <summary>The installation's data directory.</summary>
+    public required DataDirectory Data { get; init; }
+
+    /// <summary>The name that distinguishes this process from others that share the data directory.</summary>
+    public string Host { get; init; } = DataDirectory.DefaultHost;
+
+    /// <summary>The role of this process in the cluster.</summary>
+    public ClusterRole Role { get; init; }
+
+    /// <summary>The file in which this process publishes its addresses.</summary>
+    public string DevFile => Data.DevFileOf(Host);
+
+    /// <summary>The HTTP address. A process without an API serves only health checks and metrics on it.</summary>
+    public IPAddress ApiAddress { get; init; } = IPAddress.Loopback;
+
+    /// <summary>The HTTP port; 0 selects a free port.</summary>
+    public int ApiPort { get; init; }
+
+    /// <summary>A separate address for <c>/metrics</c>, or null to serve it on the HTTP port.</summary>
+    public IPEndPoint? MetricsAddress { get; init; }
+
+    /// <summary>The JWKS file or URL of the token issuer, or null for the development issuer.</summary>
+    public string? Jwks { get; init; }
+
+    /// <summary>Whether the development issuer signs the tokens.</summary>
+    public bool IsDevelopment => Jwks is null;
+
+    /// <summary>The offset of this process's clock. Allowed only with the development issuer.</summary>
+    public TimeSpan ClockOffset { get; init; }
+
+    /// <summary>The patterns that are masked in output and notifications.</summary>
+    public RedactionRules Redaction { get; init; } = RedactionRules.BuiltIn;
+
+    /// <summary>The addresses that this process listens on.</summary>
+    public virtual ImmutableArray<Listener> Listeners =>
+        [new(new IPEndPoint(ApiAddress, ApiPort), ServerSettingTable.ApiAddress, ServerSettingTable.ApiPort), .. OptionalListeners];
+
+    private ImmutableArray<Listener> OptionalListeners { get; init; } = [];
+
+    /// <summary>Reads and validates the settings.</summary>
+    /// <exception cref="SettingException">A setting is invalid.</exception>
+    public static ServerSettings Read(IConfiguration configuration, string currentDirectory)
+    {
+        var cluster = ClusterSettings.Read(configuration);
+        var metrics = ReadMetricsAddress(configuration);
+        var settings = new ServerSettings
+        {
+            Data = DataDirectory.From(ServerSettingTable.Data.Text(configuration), currentDirectory),
+            Host = ReadName(configuration, cluster),
+            Role = cluster.Role,
+            ApiAddress = ServerSettingTable.ApiAddress.Value(configuration),
+            ApiPort = ServerSettingTable.ApiPort.Value(configuration),
+            MetricsAddress = metrics,
+            Jwks = ServerSettingTable.Jwks.Text(configuration),
+            ClockOffset = ReadClockOffset(configuration),
+            Redaction = ReadRedactionRules(configuration, currentDirectory),
+            OptionalListeners = [.. ListOptionalListeners(cluster, metrics)],
+        };
+        return settings.ClockOffset == TimeSpan.Zero || settings.IsDevelopment
+            ? settings
+            : throw new SettingException("CAVRA_CLOCK_OFFSET", "shifts the clock and is for the development issuer only; CAVRA_JWKS names a real one");
+    }
+
+    /// <summary>Creates the contents of <see cref="DevFile"/>, without a worker port or tokens.</summary>
+    /// <param name="address">The base URL of this process, or an empty string if it does not listen.</param>
+    /// <param name="database">The database connection string.</param>
+    public DevFile CreateDevFile(string address, string database) => new()
+    {
+        Api = address,
+        Agent = "",
+        Console = address + "/",
+        AgentCa = Data.WorkerAuthorityCertificate,
+        Jwks = Jwks ?? Data.Jwks,
+        DataDir = Data.Root,
+        Database = database,
+        Logs = Data.Logs,
+        Pids = Data.PidsFile,
+        Tokens = ImmutableSortedDictionary<string, string>.Empty,
+    };
+
+    private static IEnumerable<Listener> ListOptionalListeners(ClusterSettings cluster, IPEndPoint? metrics)
+    {
+        if (metrics is not null) yield return new(metrics, ServerSettingTable.MetricsAddress, ServerSettingTable.MetricsAddress);
+        if (!cluster.IsShared || cluster.IsClient) yield break;
+        yield return new(new IPEndPoint(cluster.Address, cluster.SiloPort), SettingTable.ClusterAddress, SettingTable.SiloPort);
+        yield return new(new IPEndPoint(cluster.Address, cluster.GatewayPort), SettingTable.ClusterAddress, SettingTable.GatewayPort);
+    }
+
+    private static string ReadName(IConfiguration configuration, ClusterSettings cluster)
+    {
+        if (ServerSettingTable.Host.Text(configuration) is not { } name)
+            return cluster.IsShared
+                ? string.Concat(Environment.MachineName.ToLowerInvariant().Select(c => char.IsAsciiLetterOrDigit(c) ? c : '-'))
+                : DataDirectory.DefaultHost;
+        return name.Length <= MaxNameLength && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-')
+            ? name
+            : throw ServerSettingTable.Host.Wrong(name);
+    }
+
+    private static IPEndPoint? ReadMetricsAddress(IConfiguration configuration)
+    {
+        if (ServerSettingTable.MetricsAddress.Text(configuration) is not { } text) return null;
+        return IPEndPoint.TryParse(text, out var address) ? address : throw ServerSettingTable.MetricsAddress.Wrong(text);
+    }
+
+    private static TimeSpan ReadClockOffset(IConfiguration configuration)
+    {
+        var text = ServerSettingTable.ClockOffset.Text(configuration)!;
+        if (!DurationText.TryParse(text.TrimStart('+', '-'), out var duration)) throw ServerSettingTable.ClockOffset.Wrong(text);
+        return text.StartsWith('-') ? -duration : duration;
+    }
+
+    private static RedactionRules ReadRedactionRules(IConfiguration configuration, string currentDirectory)
+    {
+        if (ServerSettingTable.RedactionPatterns.Text(configuration) is not { } path) return RedactionRules.BuiltIn;
+        try
+        {
+            return RedactionRules.Load(Path.GetFullPath(path, currentDirectory));
+        }
+        catch (RedactionRulesException error)
+        {
+            throw new SettingException(ServerSettingTable.RedactionPatterns.Variable, $"names {path}, which cannot be used: {error.Message}");
+        }
+    }
+}

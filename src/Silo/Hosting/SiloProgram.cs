@@ -1,0 +1,94 @@
+using Cavra.Actors.Installation.Network;
+using Cavra.Actors.Installation.Runtime;
+using Cavra.Actors.Silo.Settings;
+using Microsoft.Extensions.Configuration;
+
+namespace Cavra.Actors.Silo.Hosting;
+
+/// <summary>The <c>cavra-silo</c> program: runs the <c>silo</c> role, or the <c>database</c> role of a local cluster.</summary>
+public static class SiloProgram
+{
+    private const string Name = "cavra-silo";
+
+    private const string Usage = """
+        Usage: cavra-silo [--config FILE]
+
+        Runs a Cavra silo: the Orleans server that manages runs, approvals and workers. Its HTTP port serves only
+        /healthz, /readyz and /metrics. Users and workers connect to an API host (cavra-host).
+
+        Options:
+          --config FILE   Read settings from a JSON file. Environment variables take precedence.
+          --version       Print the version.
+          -h, --help      Print this help.
+
+        Main settings (docs/reference/options.md lists all of them):
+          CAVRA_DATABASE            PostgreSQL connection string. Required.
+          CAVRA_DATA                Data directory for the installation key, logs and evidence anchors.
+          CAVRA_JWKS                The same value as on the API hosts. Without it, this is a development installation.
+          CAVRA_PUBLIC_URL          Address of the console, for links in notifications.
+          CAVRA_CLUSTER__ADDRESS    Address for other silos and API hosts. Default: 127.0.0.1.
+          CAVRA_CLUSTER__TLS__*     CERT, KEY and CA files. Required for any other address.
+          CAVRA_API_PORT            Port for health checks and metrics. Default: 8080.
+          CAVRA_CLUSTER__ROLE       silo (default), or database to run only the private PostgreSQL server.
+        """;
+
+    /// <summary>Runs the program until it is stopped, and returns its exit code.</summary>
+    public static async Task<int> RunAsync(string[] arguments)
+    {
+        if (arguments.Contains("--help") || arguments.Contains("-h") || arguments is ["--version"])
+        {
+            await Console.Out.WriteLineAsync(arguments is ["--version"] ? ProductVersion.Text : Usage);
+            return 0;
+        }
+
+        LoopbackBypass.Use();
+        ServerSettings? settings = null;
+        try
+        {
+            var configuration = ServerConfiguration.Load(arguments);
+            SelectRole(configuration);
+            settings = ServerSettings.Read(configuration, Environment.CurrentDirectory);
+            await RunRoleAsync(settings, configuration, Name);
+            return 0;
+        }
+        catch (Exception error) when (StartupErrors.Explain(error, settings) is { } explanation)
+        {
+            await Console.Error.WriteLineAsync($"{Name}: error: {explanation}");
+            return 1;
+        }
+    }
+
+    /// <summary>Returns whether this program implements the role.</summary>
+    public static bool SupportsRole(ClusterRole role) => role is ClusterRole.Silo or ClusterRole.Database;
+
+    /// <summary>Runs the <c>silo</c> or <c>database</c> role until the process is stopped. The API host calls this for those roles.</summary>
+    /// <param name="settings">The settings that were read from <paramref name="configuration"/>.</param>
+    /// <param name="configuration">The configuration of the process.</param>
+    /// <param name="serviceName">The default service name in traces.</param>
+    public static async Task RunRoleAsync(ServerSettings settings, IConfiguration configuration, string serviceName)
+    {
+        if (settings.Role == ClusterRole.Database)
+        {
+            await DatabaseHost.RunAsync(settings, configuration);
+            return;
+        }
+
+        using var memory = IdleMemory.Start();
+        await using var host = new ServerHost(settings, configuration);
+        await host.StartWithoutApiAsync(host.CreateBuilder(serviceName));
+        await host.WaitForShutdownAsync();
+    }
+
+    private static void SelectRole(IConfiguration configuration)
+    {
+        var setting = SettingTable.ClusterRole;
+        if (string.IsNullOrWhiteSpace(configuration[setting.Key])) configuration[setting.Key] = "silo";
+        var role = setting.Value(configuration);
+        if (SupportsRole(role)) return;
+        var program = role == ClusterRole.Worker
+            ? "Run cavra-worker, or cavra-host (Cavra.Actors.ApiHost, image cavra-engine) with this role"
+            : "Run cavra-host (Cavra.Actors.ApiHost) for this role";
+        throw new SettingException(
+            setting.Variable, $"is '{setting.Text(configuration)}', but {Name} supports only 'silo' and 'database'. {program}, or unset the variable.");
+    }
+}

@@ -1,0 +1,3 @@
+using Cavra.Actors.Silo.Hosting;
+
+return await SiloProgram.RunAsync(args);
