@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Silo.Settings;
 
 namespace Cavra.Actors.ApiHost.Hosting;

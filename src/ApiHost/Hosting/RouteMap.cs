@@ -33,6 +33,7 @@ using Cavra.Actors.ApiHost.Http.SignIn;
 using Cavra.Actors.ApiHost.Mcp;
 using Cavra.Actors.ApiHost.Workers;
 using Cavra.Actors.ApiHost.Workers.Polling;
+using Cavra.Actors.Application;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Hosts.Certificates;
 using Cavra.Actors.Application.SampleData;
@@ -53,7 +54,7 @@ internal static class RouteMap
         McpRoutes.AddServices(services);
         StatisticsRoutes.AddServices(services);
         services.AddSingleton<RetentionRoutes>().AddRetentionSweeper();
-        return services.AddHandlers();
+        return services.AddApplicationServices().AddHandlers();
     }
 
     private static IServiceCollection AddHandlers(this IServiceCollection services) => services
@@ -110,7 +111,6 @@ internal static class RouteMap
         .AddSingleton<Backout>()
         .AddSingleton<AuditRoutes>()
         .AddSingleton<EvidenceBundle>()
-        .AddSingleton<EvidenceExport>()
         .AddSingleton<EvidenceRoutes>()
         .AddSingleton<EvidenceReport>()
         .AddSingleton<ChainRoute>()

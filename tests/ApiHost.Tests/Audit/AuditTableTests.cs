@@ -1,5 +1,5 @@
-using Cavra.Actors.ApiHost.Endpoints.Audit;
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Application.Evidence;
 using Cavra.Actors.Queries;
 using Microsoft.Extensions.DependencyInjection;
 

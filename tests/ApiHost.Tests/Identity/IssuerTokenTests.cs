@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;

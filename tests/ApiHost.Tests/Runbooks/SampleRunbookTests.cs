@@ -1,6 +1,7 @@
-using Cavra.Actors.ApiHost.Endpoints.Runbooks;
+using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Tests.Agents;
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Application.SampleData;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -79,7 +80,8 @@ public sealed class SampleRunbookTests
         await using var host = await TestHost.Start(new() { ["RUNBOOKS"] = folder });
         var calls = 0;
         var grains = Recorder.Of<IGrainFactory>((_, _) => ++calls > 0 ? throw new TimeoutException() : null);
-        var samples = ActivatorUtilities.CreateInstance<SampleRunbooks>(host.Api.Services, grains);
+        var samples = ActivatorUtilities.CreateInstance<SampleRunbooks>(
+            host.Api.Services, ActivatorUtilities.CreateInstance<SampleRunbookLoader>(host.Api.Services, grains));
         File.Delete(host.Data.Samples);
 
         await samples.StartedAsync(CancellationToken.None);

@@ -28,7 +28,7 @@ public class DependencyTests
         ["Policy"] = ["Contracts", "CommandAnalysis", "Runbooks"],
         ["Domain"] = ["Contracts", "CommandAnalysis", "Runbooks", "Policy"],
         ["Grains.Abstractions"] = ["Contracts", "Assurance"],
-        ["Application"] = [.. Core, "Grains.Abstractions", "Credentials", "Evidence"],
+        ["Application"] = [.. Core, "Grains.Abstractions", "Credentials", "Evidence", "Installation"],
         ["Grains"] = [.. Core, "Grains.Abstractions", "Application"],
         ["Silo"] = [.. Libraries, "Grains.Abstractions", "Application", "Grains"],
         ["WorkerAgent"] = [.. Core, "Credentials", "Installation", "Telemetry"],

@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Application.Evidence;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Wire;
 

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Endpoints.Investigations;
 using Cavra.Actors.ApiHost.Http;
@@ -6,6 +5,7 @@ using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Comments;
 using Cavra.Actors.Comments;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
@@ -22,7 +22,7 @@ internal sealed class CommentRoutes(
     OwnInvestigation investigations,
     IdempotentRequests requests,
     AccountLimits accounts,
-    TimeProvider time
+    CommentEditor editor
 )
 {
     /// <summary>What is written about.</summary>
@@ -86,18 +86,9 @@ internal sealed class CommentRoutes(
         var mark = key is null ? null : new IdempotencyMark(key, body.Digest(), $"POST {context.Request.Path}");
         await requests.Run(context, actor.Tenant, mark, lookFirst: true, async _ =>
         {
-            var comment = new RunComment
-            {
-                CommentId = "cmt-" + RandomNumberGenerator.GetHexString(12, lowercase: true),
-                SessionId = session,
-                Author = actor.Subject,
-                CreatedAt = time.GetUtcNow(),
-                Text = text,
-            };
-            if (await comments.Add(comment, Entry(context, actor, kind, "run.comment", comment)))
-                await requests.Answer(context, actor.Tenant, mark, StatusCodes.Status201Created, Answer.ToBytes(comment));
-            else
-                await ProblemAnswer.Write(context, "too_many_comments", $"There are {RunComment.MaxOfRun} comments, and no more are possible.");
+            var added = await editor.AddAsync(Named.AuthorOf(context), kind.Object, session, text);
+            if (added.Refusal is { } refusal) await ProblemAnswer.Write(context, refusal);
+            else await requests.Answer(context, actor.Tenant, mark, StatusCodes.Status201Created, Answer.ToBytes(added.Item!));
             return true;
         });
     }
@@ -107,25 +98,9 @@ internal sealed class CommentRoutes(
 
     private async Task Withdraw(HttpContext context, Kind kind)
     {
-        var actor = Caller.ActorOf(context);
         if (await kind.Find(context, true) is not { } session) return;
         var id = context.Request.RouteValues["comment"] as string ?? "";
-        if (await comments.Find(actor.Tenant, session, id, context.RequestAborted) is not { } comment)
-        {
-            await ProblemAnswer.Write(context, "not_found", "There is no such comment.");
-            return;
-        }
-
-        if (comment.Author != actor.Subject)
-        {
-            await ProblemAnswer.Write(context, "not_author", $"Only {comment.Author} may withdraw this comment.");
-            return;
-        }
-
-        var withdrawn = comment with { Text = null, WithdrawnAt = comment.WithdrawnAt ?? time.GetUtcNow() };
-        if (comment.WithdrawnAt is null && !await comments.Withdraw(withdrawn, Entry(context, actor, kind, "run.comment.withdraw", comment)))
-            withdrawn = await comments.Find(actor.Tenant, session, id, context.RequestAborted) ?? withdrawn;
-        await Answer.Json(context, StatusCodes.Status200OK, withdrawn);
+        await Named.Write(context, await editor.WithdrawAsync(Named.AuthorOf(context), kind.Object, session, id, context.RequestAborted));
     }
 
     private async ValueTask<SessionId?> OfInvestigation(HttpContext context, bool writes) =>
@@ -139,9 +114,4 @@ internal sealed class CommentRoutes(
         await ProblemAnswer.Write(context, outside);
         return null;
     }
-
-    private AuditEntry Entry(HttpContext context, Actor actor, Kind kind, string action, RunComment comment) =>
-        new(
-            time.GetUtcNow(), actor.Subject, actor.Tenant, action, $"{kind.Object}:{comment.SessionId}", "ok", actor.Ip, RequestTrace.Of(context).TraceId,
-            comment.CommentId);
 }

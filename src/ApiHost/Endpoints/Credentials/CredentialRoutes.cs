@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Sealed;
@@ -16,16 +17,14 @@ namespace Cavra.Actors.ApiHost.Endpoints.Credentials;
 
 /// <summary>Credentials' metadata, and the one way in for a value (docs/guides/credentials.md). No route answers with a value.</summary>
 internal sealed class CredentialRoutes(
-    ICredentialStore store,
+    CredentialEditor editor,
     IRegistryDirectory<ImmutableArray<Credential>> directory,
     ICredentialLedger ledger,
-    SealedValues values,
     EnvironmentScope environments,
     TimeProvider time
-) : IDisposable
+)
 {
     private const int MaxName = 200;
-    private readonly SemaphoreSlim _writing = new(1, 1);
 
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
@@ -82,9 +81,6 @@ internal sealed class CredentialRoutes(
             .WithMetadata(Access.Admin);
     }
 
-    /// <inheritdoc/>
-    public void Dispose() => _writing.Dispose();
-
     private Task List(HttpContext context)
     {
         var actor = Caller.Of(context).Actor;
@@ -120,7 +116,7 @@ internal sealed class CredentialRoutes(
                 return;
             }
 
-            await Store(context, asked, value);
+            await Named.Write(context, await editor.PutAsync(Named.AuthorOf(context), asked, value, context.RequestAborted));
         }
         catch (Exception e) when (e is SealedValueException or SecretMemoryException)
         {
@@ -132,89 +128,20 @@ internal sealed class CredentialRoutes(
         }
     }
 
-    private async Task Store(HttpContext context, Credential asked, SecretBuffer? value)
-    {
-        // One at a time, so that two requests at this host get a version each.
-        await _writing.WaitAsync(context.RequestAborted);
-        try
-        {
-            var before = await Stored(context) is [var stored] ? stored : null;
-            if (!await IsSeen(context, before?.Version ?? 0)) return;
-            var next = asked with { Version = Math.Max((before?.Version ?? 0) + 1, asked.UpdatedAt.ToUnixTimeMilliseconds()) };
-            // The value first: a row without its value would be a credential that no step can have.
-            var isPut = value is null || await values.Put(NameOf(next), value.Memory);
-            if (!isPut || !await store.Save(next, before?.Version ?? 0, Audit(context, "credential.put", next)))
-            {
-                // Another request stored a higher version meanwhile.
-                if (value is not null && isPut) await values.Remove(NameOf(next));
-                await Changed(context);
-                return;
-            }
-
-            await values.Remove(NameOf(value is null ? next : next with { Version = next.Version - 1 }));
-            await directory.Refresh(CancellationToken.None);
-            await Answer.Json(context, before is null ? StatusCodes.Status201Created : StatusCodes.Status200OK, next);
-        }
-        finally
-        {
-            _writing.Release();
-        }
-    }
-
-    // If-Match named a version of a moment ago.
-    private static async ValueTask<bool> IsSeen(HttpContext context, long version)
-    {
-        if (IfMatch.Version(context) is not { } seen || seen == version) return true;
-        await Changed(context);
-        return false;
-    }
-
-    private static Task Changed(HttpContext context) => ProblemAnswer.Write(
-        context, "version_conflict", $"The credential {Named.NameOf(context)} was changed at the same moment; look and try again.");
-
     // The stored rows that a request is about: of one environment when it names one.
     private async Task<IReadOnlyList<Credential>> Stored(HttpContext context)
     {
         var id = Named.NameOf(context);
-        var stored = await store.Find(Caller.Of(context).Actor.Tenant, id, context.RequestAborted);
+        var stored = await editor.FindAsync(Caller.Of(context).Actor.Tenant, id, scope: null, context.RequestAborted);
         return context.Request.Query["scope"] is [{ } scope] ? [.. stored.Where(c => WireNames<TargetEnvironment>.Name(c.Scope) == scope)] : stored;
     }
 
     private async Task Remove(HttpContext context)
     {
         var query = new Query(context);
-        query.OneOf<TargetEnvironment>("scope");
+        var scope = query.OneOf<TargetEnvironment>("scope");
         if (!await query.IsGood()) return;
-        await _writing.WaitAsync(context.RequestAborted);
-        try
-        {
-            var named = await Stored(context);
-            if (named.Count == 0)
-            {
-                await Named.Missing(context, "thing");
-                return;
-            }
-
-            if (!await IsSeen(context, named.Max(c => c.Version))) return;
-
-            foreach (var known in named)
-            {
-                if (!await store.Remove(known, Audit(context, "credential.remove", known)))
-                {
-                    await Changed(context);
-                    return;
-                }
-
-                await values.Remove(NameOf(known));
-            }
-
-            await directory.Refresh(CancellationToken.None);
-            await Answer.Json(context, StatusCodes.Status200OK, named.MaxBy(c => c.Version));
-        }
-        finally
-        {
-            _writing.Release();
-        }
+        await Named.Write(context, await editor.RemoveAsync(Named.AuthorOf(context), Named.NameOf(context), scope, context.RequestAborted));
     }
 
     // A value never travels in clear: TLS, or this machine's own loopback.
@@ -268,31 +195,4 @@ internal sealed class CredentialRoutes(
                 $"must be letters, digits, dots, dashes, underscores, with single slashes between parts, at most {MaxName} characters"
             );
     }
-
-    private AuditEntry Audit(HttpContext context, string action, Credential credential)
-    {
-        var actor = Caller.ActorOf(context);
-        var detail = FormattableString.Invariant(
-            $"version {credential.Version}, scope {credential.Scope}, source {credential.Source}, capability {credential.Capability ?? "none"}"
-        );
-        return new(
-            time.GetUtcNow(),
-            actor.Subject,
-            credential.Tenant,
-            action,
-            credential.CredentialId,
-            "ok",
-            actor.Ip,
-            RequestTrace.Of(context).TraceId,
-            detail
-        );
-    }
-
-    private static SealedName NameOf(Credential credential) =>
-        SealedName.OfCredential(
-            credential.Tenant.Value,
-            credential.CredentialId,
-            WireNames<TargetEnvironment>.Name(credential.Scope),
-            credential.Version
-        );
 }

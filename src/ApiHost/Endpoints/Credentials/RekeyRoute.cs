@@ -1,16 +1,16 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Sealed;
-using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Credentials;
 
 /// <summary>
 /// <c>POST /api/v1/admin/rekey</c>: seals what the installation's hosts share anew, under the newest key of this host's key file. Safe to repeat.
 /// </summary>
-internal sealed partial class RekeyRoute(SealedValues values, IAuditLog audit, TimeProvider time, ILogger<RekeyRoute> log)
+internal sealed class RekeyRoute(CredentialEditor editor)
 {
     /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) =>
@@ -33,16 +33,9 @@ internal sealed partial class RekeyRoute(SealedValues values, IAuditLog audit, T
     {
         using var body = await RequestBody.Object(context, optional: true);
         if (body is null || !await body.IsGood(context)) return;
-        var actor = Caller.ActorOf(context);
         try
         {
-            var done = await values.Rekey(context.RequestAborted);
-            var trace = RequestTrace.Of(context).TraceId;
-            var detail = FormattableString.Invariant($"{done.Count} values sealed anew, {done.Left.Count} left");
-            await audit.Write(
-                new(time.GetUtcNow(), actor.Subject, actor.Tenant, "installation.rekey", done.KeyId, "ok", actor.Ip, trace, detail), CancellationToken.None);
-            // Their names may be another tenant's.
-            if (done.Left.Count > 0) LogLeft(string.Join(", ", done.Left));
+            var done = await editor.RekeyAsync(Named.AuthorOf(context), context.RequestAborted);
             await Answer.Json(context, StatusCodes.Status200OK, json =>
             {
                 json.WriteStartObject();
@@ -57,7 +50,4 @@ internal sealed partial class RekeyRoute(SealedValues values, IAuditLog audit, T
             await ProblemAnswer.Write(context, "credential_store", e.Message);
         }
     }
-
-    [LoggerMessage(5432, LogLevel.Error, "no key of this host opens these, which stay sealed under an older one: {Values}")]
-    private partial void LogLeft(string values);
 }

@@ -2,26 +2,14 @@ using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
-using Cavra.Actors.Evidence.Bundles;
-using Cavra.Actors.Evidence.Signing;
-using Cavra.Actors.Journal;
+using Cavra.Actors.Application.Evidence;
 using Cavra.Actors.Queries;
-using Cavra.Actors.Retention;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
 
-/// <summary>
-/// Whether a session's chain of events holds. <paramref name="Events"/> were checked, against the head <paramref name="Head"/>; a break says where
-/// and why. <paramref name="Archive"/> is where the evidence of an archived session lies: what retention removed is vouched for by the signed line
-/// that it left.
-/// </summary>
-internal sealed record ChainView(bool Intact, long Events, string Head, ChainBreak? Break, string? Archive = null);
-
 /// <summary><c>GET /api/v1/executions/{id}/chain</c>: every stored event is hashed again, up to the present head.</summary>
-internal sealed class ChainRoute(IEvidenceReader evidence, ISessionReader sessions, IRetentionStore retention, EvidenceKeys keys)
+internal sealed class ChainRoute(IEvidenceReader evidence, ChainVerifier chains)
 {
-    private const int PageEvents = 1000;
-
     /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) =>
         routes
@@ -33,31 +21,6 @@ internal sealed class ChainRoute(IEvidenceReader evidence, ISessionReader sessio
     {
         if (await OwnSession.Number(context) is not { } id) return;
         if (await evidence.Head(Caller.Of(context).Actor.Tenant, id, context.RequestAborted) is not { } head) await OwnSession.Missing(context);
-        else await Answer.Json(context, StatusCodes.Status200OK, await Check(head, context.RequestAborted));
-    }
-
-    /// <summary>Hashes every event up to a head again.</summary>
-    public async Task<ChainView> Check(EvidenceHead head, CancellationToken cancellationToken)
-    {
-        var (tenant, session, upTo) = (head.Session.TenantId, head.Session.SessionId, head.Session.LastEventSeq);
-        var archive = await retention.Find(tenant, session, cancellationToken);
-        if (archive is not null && !(Tombstone.IsGood(archive, keys) && archive.Head.AsSpan().SequenceEqual(head.Hash.AsSpan())))
-            return View(new(upTo, "the line that retention left is not what this installation signed, or does not end where the session does"), 0);
-        if (archive is { Stage: RetentionStage.RemovingEvents or RetentionStage.EventsRemoved }) return View(null, upTo);
-        var walk = new ChainWalk(tenant, session, archive is not null);
-        while (walk.Last < upTo)
-        {
-            var page = await sessions.Events(tenant, session, walk.Last, (int)Math.Min(PageEvents, upTo - walk.Last), cancellationToken);
-            if (page.IsEmpty) break;
-            foreach (var stored in page)
-            {
-                if (walk.Take(stored) is { } found) return View(found, walk.Last);
-            }
-        }
-
-        return View(walk.End(head.Hash), walk.Last);
-
-        ChainView View(ChainBreak? found, long events) =>
-            new(found is null, events, Convert.ToHexStringLower(head.Hash.AsSpan()), found, archive?.Location);
+        else await Answer.Json(context, StatusCodes.Status200OK, await chains.VerifyAsync(head, context.RequestAborted));
     }
 }

@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Endpoints.Retention;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Evidence;
 using Cavra.Actors.Evidence.Anchors;
 using Cavra.Actors.Evidence.Bundles;
 using Cavra.Actors.Identity;
@@ -17,12 +18,10 @@ namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
 /// </summary>
 internal sealed class EvidenceRoutes(
     IEvidenceReader evidence,
-    ICheckpoints checkpoints,
-    IAuditLog audit,
+    EvidenceExporter exporter,
     EvidenceBundle bundle,
     IRetentionStore retention,
-    IEvidenceArchive archive,
-    TimeProvider time
+    IEvidenceArchive archive
 )
 {
     /// <summary>Maps the route.</summary>
@@ -92,21 +91,7 @@ internal sealed class EvidenceRoutes(
 
     private async Task Begin(HttpContext context, SessionId id, long lastEvent)
     {
-        var actor = Caller.ActorOf(context);
-        await audit.Write(
-            new AuditEntry(
-                time.GetUtcNow(),
-                actor.Subject,
-                actor.Tenant,
-                "evidence.read",
-                $"session:{id}",
-                "ok",
-                actor.Ip,
-                RequestTrace.Of(context).TraceId,
-                $"events 1 to {lastEvent}"
-            ),
-            context.RequestAborted
-        );
+        await exporter.AuditReadAsync(Named.AuthorOf(context), id, lastEvent, context.RequestAborted);
         context.Response.ContentType = "application/zip";
         context.Response.Headers.ContentDisposition = $"attachment; filename=\"evidence-{id}.zip\"";
     }
@@ -115,7 +100,7 @@ internal sealed class EvidenceRoutes(
     {
         try
         {
-            return await checkpoints.Checkpoint(new(head.Session.SessionId, head.Session.LastEventSeq, head.Hash), context.RequestAborted);
+            return await exporter.AnchorAsync(head, context.RequestAborted);
         }
         catch (IOException)
         {

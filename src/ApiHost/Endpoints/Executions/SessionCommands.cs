@@ -2,7 +2,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Application.Accounts;
-using Cavra.Actors.BreakGlass;
+using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
@@ -10,7 +10,8 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>The commands on a session: approve, directive, pause, cancel, rollback. Each answers the session afterwards.</summary>
-internal sealed class SessionCommands(IGrainFactory grains, OwnSession own, IdempotentRequests requests, AccountLimits accounts, EdgeAudit audit)
+internal sealed class SessionCommands(
+    IGrainFactory grains, OwnSession own, IdempotentRequests requests, AccountLimits accounts, VoteAuthorizer votes, EdgeAudit audit)
 {
     private const int MaxReason = 2000;
     private const int MaxName = 200;
@@ -79,7 +80,7 @@ internal sealed class SessionCommands(IGrainFactory grains, OwnSession own, Idem
 
         if (command is DecideStep vote)
         {
-            if (await Authorised(context, vote, before) is not { } authorised) return;
+            if (await AuthorizeOrWriteProblemAsync(context, vote, before) is not { } authorised) return;
             command = authorised;
         }
 
@@ -98,28 +99,14 @@ internal sealed class SessionCommands(IGrainFactory grains, OwnSession own, Idem
         });
     }
 
-    /// <summary>
-    /// An admin's vote counts under the break-glass in force for the session's ticket. Who is an approver as well votes as one unless the role admin
-    /// is named. Null with 403 answered, also to those who have seen a token of the service account that started the session.
-    /// </summary>
-    private async ValueTask<DecideStep?> Authorised(HttpContext context, DecideStep vote, SessionView session)
+    /// <summary>Returns the authorized vote, or null after writing the refusal.</summary>
+    private async ValueTask<DecideStep?> AuthorizeOrWriteProblemAsync(HttpContext context, DecideStep vote, SessionView session)
     {
-        var actor = vote.Actor;
-        if (accounts.HasSeenTokenFor(actor, session.RequestedBy, session.CreatedAt))
-        {
-            await audit.Forbidden(context, actor, "self_approval");
-            await ProblemAnswer.Write(context, "self_approval", $"Who made a token of {session.RequestedBy} may not decide on what it started.");
-            return null;
-        }
-
-        if (!actor.Holds(Roles.Admin) || (actor.Holds(Roles.Approver) && vote.ApproverRole != Roles.Admin)) return vote;
-        if (await grains.GetGrain<IBreakGlass>(actor.Tenant.Value).ActiveFor(session.TicketId) is { } glass) return vote with { BreakGlass = glass };
-        if (actor.Holds(Roles.Approver)) return vote;
-        await ProblemAnswer.Write(
-            context,
-            "forbidden",
-            $"An admin decides only while break-glass is in force for the ticket, and none is for {session.TicketId}."
-        );
+        var outcome = await votes.AuthorizeAsync(vote, session);
+        if (outcome.Refusal is not { } refusal) return outcome.Item;
+        // The edge audit skips this code, because normally the run records it.
+        if (refusal.Code == "self_approval") await audit.Forbidden(context, vote.Actor, refusal.Code);
+        await ProblemAnswer.Write(context, refusal);
         return null;
     }
 

@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Investigations;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Redaction;
@@ -16,7 +17,8 @@ namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 /// somebody says how it goes on.
 /// </summary>
 internal sealed class CommandRoutes(
-    CreateExecution create, PreviewExecution preview, OwnInvestigation investigations, OwnSession sessions, RedactionRules redaction)
+    CreateExecution create, PreviewExecution preview, OwnInvestigation investigations, OwnSession sessions,
+    InvestigationService service, RedactionRules redaction)
 {
     private const string Example = """{"command":"df -h /data","hosts":["role=web"]}""";
     private const int MaxHosts = 100;
@@ -139,14 +141,14 @@ internal sealed class CommandRoutes(
         var command = request.Command;
         if (parent.IsRun && command is not null)
         {
-            if (command.All().SelectMany(c => c.Hosts).FirstOrDefault(h => !parent.Held.Contains(h)) is { } other)
+            var restricted = PausedRunCommands.RestrictToHosts(command, parent.Held);
+            if (restricted.Refusal is { } refusal)
             {
-                var held = parent.Held.IsEmpty ? "none" : string.Join(", ", parent.Held);
-                await ProblemAnswer.Invalid(context, "hosts", $"{other} is no host of the run; it has {held}");
+                await ProblemAnswer.Write(context, refusal);
                 return null;
             }
 
-            command = Held(command) with { Then = [.. command.Then.Select(Held)] };
+            command = restricted.Item;
         }
 
         return new()
@@ -160,15 +162,13 @@ internal sealed class CommandRoutes(
             // Whoever decides sees all of them on one page.
             ApproveOnce = command is { Then.IsEmpty: false },
         };
-
-        AdHocCommand Held(AdHocCommand each) => each.Hosts.IsEmpty ? each with { Hosts = parent.Held } : each;
     }
 
     private async ValueTask<Parent?> OfInvestigation(HttpContext context, bool starts)
     {
         if (await investigations.FindOpen(context) is not { } found) return null;
         var actor = Caller.ActorOf(context);
-        if (starts) await investigations.Change(actor, found, i => OwnInvestigation.With(i, actor), null, context.RequestAborted);
+        if (starts) await service.AddParticipantAsync(actor, found, context.RequestAborted);
         var investigation = found.Investigation;
         return new(investigation.InvestigationId, investigation.TicketId, investigation.EnvironmentProfile, default);
     }
@@ -176,14 +176,9 @@ internal sealed class CommandRoutes(
     private async ValueTask<Parent?> OfRun(HttpContext context, bool starts)
     {
         if (await sessions.View(context) is not { } run) return null;
-        if (run.State == SessionState.Paused)
-        {
-            var current = run.Steps.FirstOrDefault(s => s.StepNumber == run.CurrentStep);
-            var hosts = current is { Hosts.IsDefaultOrEmpty: false } ? [current] : run.Steps.Where(s => !s.Hosts.IsDefaultOrEmpty);
-            return new(run.SessionId, run.TicketId, run.EnvironmentProfile, [.. hosts.SelectMany(s => s.Hosts).Select(h => h.Host).Distinct()]);
-        }
-
-        await ProblemAnswer.Write(context, "not_paused", "Only a paused run can be looked into; others go on by themselves, or have ended.");
+        if (PausedRunCommands.CheckPaused(run) is not { } refusal)
+            return new(run.SessionId, run.TicketId, run.EnvironmentProfile, PausedRunCommands.ListHosts(run));
+        await ProblemAnswer.Write(context, refusal);
         return null;
     }
 }

@@ -3,12 +3,10 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Investigations;
 using Cavra.Actors.Comments;
-using Cavra.Actors.Identity;
 using Cavra.Actors.Investigations;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Pages;
-using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
@@ -19,11 +17,9 @@ namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 internal sealed class InvestigationRoutes(
     IInvestigations investigations,
     OwnInvestigation own,
-    ISessionIds ids,
-    ISessionReader sessions,
+    InvestigationService service,
     IRunComments comments,
     EvidenceReport evidence,
-    IClusterFormat format,
     AccountLimits accounts,
     TimeProvider time
 )
@@ -65,9 +61,7 @@ internal sealed class InvestigationRoutes(
         }).WithMetadata(Access.Evidence);
     }
 
-    private sealed record Request(string Ticket, EnvironmentProfile? Profile, string? Reason, string? PageName, string? Page);
-
-    private static Request Read(JsonBody body) => new(
+    private static InvestigationRequest Read(JsonBody body) => new(
         body.Name("ticket_id", "The ticket", MaxTicket, required: true) ?? "",
         body.OneOf<EnvironmentProfile>("environment_profile", "Where and how strictly commands run; needed to open one"),
         body.MaskedText("reason", "What is wrong", Investigation.MaxReason),
@@ -88,7 +82,7 @@ internal sealed class InvestigationRoutes(
         {
             var page = await investigations.List(
                 actor.Tenant, ticket, state is null ? null : state == "open", limit, cursor, context.RequestAborted);
-            return page with { Items = [.. page.Items.Where(i => accounts.Sees(actor, OwnInvestigation.EnvironmentOf(i)))] };
+            return page with { Items = [.. page.Items.Where(i => accounts.Sees(actor, InvestigationService.GetEnvironment(i)))] };
         });
     }
 
@@ -105,100 +99,22 @@ internal sealed class InvestigationRoutes(
 
     private async Task Open(HttpContext context)
     {
-        var actor = Caller.ActorOf(context);
         using var body = await RequestBody.Object(context);
         if (body is null) return;
         var request = Read(body);
         if (!await body.IsGood(context)) return;
-        if (format.Level < FormatLevel.Fourth)
-        {
-            await ProblemAnswer.Write(
-                context, "cluster_upgrading", "Hosts or workers of an earlier release are still there, which know no investigations; see GET /api/v1/cluster.");
-            return;
-        }
-
-        // Of two who open one at the same moment the second takes part in the first one's.
-        for (var tries = 0; tries < 2; tries++)
-        {
-            if (await investigations.Open(actor.Tenant, request.Ticket, context.RequestAborted) is { } open)
-            {
-                await TakePart(context, actor, open, request);
-                return;
-            }
-
-            if (await Begin(context, actor, request)) return;
-        }
-
-        await ProblemAnswer.Write(context, "unavailable", "The investigation was opened and closed at the same moment; try again.");
-    }
-
-    private async Task TakePart(HttpContext context, Actor actor, StoredInvestigation open, Request request)
-    {
-        if (await IsOutside(context, actor, open.Investigation.EnvironmentProfile)) return;
-        if (request.Profile is { } wanted && wanted != open.Investigation.EnvironmentProfile)
-        {
-            await ProblemAnswer.Invalid(context, "environment_profile", $"the open investigation of {request.Ticket} is in "
-                + $"{EnvironmentProfiles.Of(open.Investigation.EnvironmentProfile).Name}; close it to begin another one");
-            return;
-        }
-
-        Investigation Joined(Investigation before) => OwnInvestigation.With(before, actor) with
-        {
-            Page = request.Page ?? before.Page,
-            PageName = request.Page is null ? before.PageName : request.PageName,
-        };
-        var joined = await own.Change(actor, open, Joined, Entry(context, actor, "investigation.join", open.Investigation), context.RequestAborted);
-        await Answer.Json(context, StatusCodes.Status200OK, joined ?? open.Investigation);
-    }
-
-    // False, with nothing answered, when somebody else was first.
-    private async Task<bool> Begin(HttpContext context, Actor actor, Request request)
-    {
-        if (request.Profile is not { } profile)
-        {
-            await ProblemAnswer.Invalid(context, "environment_profile", "is required: no investigation of this ticket is open");
-            return true;
-        }
-
-        if (await IsOutside(context, actor, profile)) return true;
-        var made = new Investigation
-        {
-            InvestigationId = await ids.Next(context.RequestAborted),
-            TicketId = request.Ticket,
-            EnvironmentProfile = profile,
-            Reason = request.Reason,
-            OpenedBy = actor.Subject,
-            OpenedAt = time.GetUtcNow(),
-            People = [actor.Subject],
-            PageName = request.PageName,
-            Page = request.Page,
-        };
-        if (!await investigations.Add(made, Entry(context, actor, "investigation.open", made))) return false;
-        context.Response.Headers.Location = $"/api/v1/investigations/{made.InvestigationId}";
-        await Answer.Json(context, StatusCodes.Status201Created, made);
-        return true;
+        var opened = await service.OpenAsync(Named.AuthorOf(context), request, context.RequestAborted);
+        if (opened.IsNew) context.Response.Headers.Location = $"/api/v1/investigations/{opened.Item!.InvestigationId}";
+        await Named.Write(context, opened);
     }
 
     private async Task Close(HttpContext context)
     {
-        var actor = Caller.ActorOf(context);
         using var body = await RequestBody.Object(context);
         if (body is null) return;
         var outcome = Outcome(body);
         if (!await body.IsGood(context) || await own.FindOpen(context) is not { } found) return;
-        var runs = await sessions.Counts(actor.Tenant, new() { ParentId = found.Investigation.InvestigationId }, context.RequestAborted);
-        var live = runs.Items.Where(s => s.State is not (SessionState.Completed or SessionState.Failed or SessionState.Cancelled)).Sum(s => s.Count);
-        if (live > 0)
-        {
-            await ProblemAnswer.Write(context, "commands_running", $"{live} of its commands run, or wait for somebody. End them first, or wait.");
-            return;
-        }
-
-        var closed = await own.Change(
-            actor, found, before => before with { ClosedBy = actor.Subject, ClosedAt = time.GetUtcNow(), Outcome = outcome },
-            Entry(context, actor, "investigation.close", found.Investigation), context.RequestAborted);
-        if (closed is null) await own.FindOpen(context);
-        else await Answer.Json(context, StatusCodes.Status200OK, closed);
+        await Named.Write(context, await service.CloseAsync(Named.AuthorOf(context), found, outcome, context.RequestAborted));
     }
 
     private async Task Evidence(HttpContext context)
@@ -212,15 +128,4 @@ internal sealed class InvestigationRoutes(
             context, filter, now, $"evidence-{investigation.InvestigationId}.zip",
             manifest => manifest with { Investigation = investigation, Comments = said.Items });
     }
-
-    private async Task<bool> IsOutside(HttpContext context, Actor actor, EnvironmentProfile profile)
-    {
-        if (accounts.Scope(actor, AdHocCommand.RunbookId, EnvironmentProfiles.Of(profile).Environment) is not { } outside) return false;
-        await ProblemAnswer.Write(context, outside);
-        return true;
-    }
-
-    private AuditEntry Entry(HttpContext context, Actor actor, string action, Investigation investigation) => new(
-        time.GetUtcNow(), actor.Subject, actor.Tenant, action, $"investigation:{investigation.InvestigationId}", "ok", actor.Ip,
-        RequestTrace.Of(context).TraceId, investigation.TicketId);
 }

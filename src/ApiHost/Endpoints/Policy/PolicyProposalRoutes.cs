@@ -2,25 +2,16 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Policy;
-using Cavra.Actors.Identity;
-using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
-using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Policy;
 
 /// <summary>Changes of policy: one admin proposes them, another one accepts or declines.</summary>
-internal sealed class PolicyProposalRoutes(
-    IPolicyProposals proposals,
-    PolicyProposer proposer,
-    PolicyDataSource policy,
-    IRegistryDirectory<AcceptedPolicy> accepted,
-    IClusterFormat format,
-    TimeProvider time)
+internal sealed class PolicyProposalRoutes(IPolicyProposals proposals, PolicyProposalService service)
 {
     private const int MaxReason = 2000;
 
@@ -92,15 +83,8 @@ internal sealed class PolicyProposalRoutes(
         if (body is null) return;
         var (text, reason) = Proposed(body);
         var proposed = body.HasErrors ? null : PolicyReview.Load(text, body);
-        var actor = Caller.ActorOf(context);
-        var current = policy.Of(actor.Tenant);
-        if (proposed?.Revision == current.Revision) body.Fail("data", "is what is in force already");
-        if (!await body.IsGood(context) || await IsInFile(context)) return;
-        var trace = RequestTrace.Of(context).TraceId;
-        if (await proposer.Propose(actor, proposed!, reason, trace, onlyNews: false, context.RequestAborted) is { } proposal)
-            await Answer.Json(context, StatusCodes.Status201Created, proposal with { Data = null, Former = null });
-        else
-            await ProblemAnswer.Write(context, "too_many_proposals", $"{PolicyProposal.MaxOpen} proposals wait for an admin already.");
+        if (!await body.IsGood(context)) return;
+        await Named.Write(context, await service.ProposeAsync(Named.AuthorOf(context), proposed!, reason, context.RequestAborted), OmitTexts);
     }
 
     private async Task Decide(HttpContext context, ProposalState state)
@@ -109,57 +93,10 @@ internal sealed class PolicyProposalRoutes(
         if (body is null) return;
         var notes = Notes(body);
         if (!await body.IsGood(context) || await Find(context) is not { } proposal) return;
-        var actor = Caller.ActorOf(context);
-        if (proposal.State != ProposalState.Open)
-        {
-            await Decided(context);
-            return;
-        }
-
-        if (state == ProposalState.Accepted && await IsRefused(context, actor, proposal)) return;
-        var now = time.GetUtcNow();
-        var decided = proposal with { State = state, DecidedBy = actor.Subject, DecidedAt = now, Notes = notes };
-        var action = state == ProposalState.Accepted ? "policy.accept" : "policy.decline";
-        var isKept = await proposals.Decide(decided, Entry(context, actor, action, proposal, now));
-        if (state == ProposalState.Accepted) await accepted.Refresh(CancellationToken.None);
-        if (isKept) await Answer.Json(context, StatusCodes.Status200OK, decided with { Data = null, Former = null });
-        else if (await Find(context) is { State: ProposalState.Open }) await Changed(context);
-        else await Decided(context);
+        await Named.Write(context, await service.DecideAsync(Named.AuthorOf(context), proposal, state, notes, context.RequestAborted), OmitTexts);
     }
 
-    private async Task<bool> IsRefused(HttpContext context, Actor actor, PolicyProposal proposal)
-    {
-        if (actor.Person == proposal.ProposedFor)
-            await ProblemAnswer.Write(context, "self_confirm", "Another admin has to accept it.");
-        else if (proposal.SourceEditors is { } editors && (editors.Contains(actor.Person) || editors.Contains(actor.Subject)))
-            await ProblemAnswer.Write(
-                context,
-                "self_confirm",
-                $"You created or changed the source {proposal.GetSourceName()}, so you cannot accept its proposals. Ask an admin other than "
-                    + $"{string.Join(", ", editors)}, or propose the same text with `cavra policy propose` and have another admin accept it.");
-        else if (format.Level < FormatLevel.Fourth)
-            await ProblemAnswer.Write(
-                context, "cluster_upgrading", "Hosts of an earlier release are still there, which would not follow it; see GET /api/v1/cluster.");
-        else if (!await IsInFile(context))
-        {
-            if (proposal.Replaces == policy.Of(actor.Tenant).Revision) return false;
-            await Changed(context);
-        }
-
-        return true;
-    }
-
-    private async Task<bool> IsInFile(HttpContext context)
-    {
-        if (policy.File is not { } file) return false;
-        await ProblemAnswer.Write(context, "policy_in_file", $"This installation keeps its policy in the file {file}: change it there.");
-        return true;
-    }
-
-    private static Task Changed(HttpContext context) =>
-        ProblemAnswer.Write(context, "policy_changed", "Another policy came into force since this one was proposed: propose the change again.");
-
-    private static Task Decided(HttpContext context) => ProblemAnswer.Write(context, "proposal_decided", "Somebody has decided about it already.");
+    private static PolicyProposal OmitTexts(PolicyProposal proposal) => proposal with { Data = null, Former = null };
 
     private async Task<PolicyProposal?> Find(HttpContext context)
     {
@@ -168,8 +105,4 @@ internal sealed class PolicyProposalRoutes(
         if (proposal is null) await ProblemAnswer.Write(context, "not_found", "There is no such proposal.");
         return proposal;
     }
-
-    private static AuditEntry Entry(HttpContext context, Actor actor, string action, PolicyProposal proposal, DateTimeOffset now) => new(
-        now, actor.Subject, actor.Tenant, action, proposal.ProposalId, "ok", actor.Ip, RequestTrace.Of(context).TraceId,
-        $"{proposal.Replaces[..12]} -> {proposal.Revision[..12]}");
 }

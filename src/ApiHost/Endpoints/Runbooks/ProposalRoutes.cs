@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Runbooks;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Redaction;
@@ -13,7 +14,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
 
 /// <summary>Runbooks that operators and AI agents propose, and admins accept or decline.</summary>
-internal sealed class ProposalRoutes(IGrainFactory grains, IRunbookProposals proposals, TimeProvider time)
+internal sealed class ProposalRoutes(IGrainFactory grains, IRunbookProposals proposals, RunbookProposalService service)
 {
     private const int MaxReason = 2000;
     private const string Example = """
@@ -75,17 +76,9 @@ internal sealed class ProposalRoutes(IGrainFactory grains, IRunbookProposals pro
     {
         using var body = await RequestBody.Object(context);
         if (body is null) return;
-        var actor = Caller.ActorOf(context);
-        var now = time.GetUtcNow();
-        var proposal = Proposed(body) with { ProposedBy = actor.Subject, ProposedAt = now };
-        if (!body.HasErrors)
-            await Check(body, actor.Tenant, proposal);
-        if (!await body.IsGood(context))
-            return;
-        if (await proposals.Add(proposal, Entry(context, actor, "runbook.propose", proposal, now)))
-            await Answer.Json(context, StatusCodes.Status201Created, proposal);
-        else
-            await ProblemAnswer.Write(context, "too_many_proposals", $"{RunbookProposal.MaxOpen} proposals wait for an admin already.");
+        var proposal = Proposed(body);
+        if (!body.HasErrors) await Check(body, Caller.Of(context).Actor.Tenant, proposal);
+        if (await body.IsGood(context)) await Named.Write(context, await service.ProposeAsync(Named.AuthorOf(context), proposal));
     }
 
     private static RunbookProposal Proposed(JsonBody body) => new()
@@ -123,43 +116,8 @@ internal sealed class ProposalRoutes(IGrainFactory grains, IRunbookProposals pro
         if (body is null) return;
         var notes = Notes(body);
         if (!await body.IsGood(context) || await Find(context) is not { } proposal) return;
-        if (proposal.State != ProposalState.Open)
-        {
-            await Decided(context);
-            return;
-        }
-
-        var actor = Caller.ActorOf(context);
-        if (state == ProposalState.Accepted && await Store(context, actor, proposal, notes)) return;
-        var now = time.GetUtcNow();
-        var decided = proposal with { State = state, DecidedBy = actor.Subject, DecidedAt = now, Notes = notes };
-        var action = state == ProposalState.Accepted ? "runbook.proposal.accept" : "runbook.proposal.decline";
-        if (await proposals.Decide(decided, Entry(context, actor, action, proposal, now)))
-            await Answer.Json(context, StatusCodes.Status200OK, decided);
-        else
-            await Decided(context);
+        await Named.Write(context, await service.DecideAsync(Named.AuthorOf(context), proposal, state, notes, context.RequestAborted));
     }
-
-    /// <summary>
-    /// Stores the text and the acceptance together; false when the text is stored already, so that only the acceptance is left to store.
-    /// </summary>
-    private async Task<bool> Store(HttpContext context, Actor actor, RunbookProposal proposal, string? notes)
-    {
-        var reply = await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value)
-            .Put(new(actor, proposal.RunbookId, proposal.Source, "application/yaml", null, RequestTrace.Of(context).TraceId)
-            {
-                Accepts = new(proposal.ProposalId, notes),
-            });
-        if (reply.Unchanged) return false;
-        if (reply.Problems is [var problem, ..]) await ProblemAnswer.Invalid(context, "source", $"line {problem.Line}: {problem.Message}");
-        else if (await Find(context) is not { } now) return true;
-        else if (reply.Refusal is null) await Answer.Json(context, StatusCodes.Status200OK, now);
-        else if (now.State != ProposalState.Open) await Decided(context);
-        else await ProblemAnswer.Write(context, reply.Refusal);
-        return true;
-    }
-
-    private static Task Decided(HttpContext context) => ProblemAnswer.Write(context, "proposal_decided", "Somebody has decided about it already.");
 
     private async Task<RunbookProposal?> Find(HttpContext context)
     {
@@ -172,7 +130,4 @@ internal sealed class ProposalRoutes(IGrainFactory grains, IRunbookProposals pro
             await ProblemAnswer.Write(context, "not_found", "There is no such proposal.");
         return proposal;
     }
-
-    private static AuditEntry Entry(HttpContext context, Actor actor, string action, RunbookProposal proposal, DateTimeOffset now) =>
-        new(now, actor.Subject, actor.Tenant, action, proposal.RunbookId, "ok", actor.Ip, RequestTrace.Of(context).TraceId, proposal.ProposalId);
 }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Workers;
 using Cavra.Actors.Sessions;
@@ -18,7 +19,7 @@ internal static class WorkerOffers
     )
     {
         var workers = await grains.GetGrain<IWorkerDirectory>("all").List();
-        var able = workers.Where(w => !w.InProcess && w.State is not (WorkerState.Offline or WorkerState.Errored) && WorkerRoutes.Serves(w, tenant)
+        var able = workers.Where(w => !w.InProcess && w.State is not (WorkerState.Offline or WorkerState.Errored) && w.Serves(tenant)
             && (environment is null || w.Environments.Contains(environment.Value)));
         return WorkerNeeds.Lacking(needs, [.. able.Select(w => w.Capabilities)]);
     }

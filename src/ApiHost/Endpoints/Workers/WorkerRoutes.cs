@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Idempotency;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
@@ -80,9 +81,6 @@ internal sealed class WorkerRoutes(IGrainFactory grains, IdempotentRequests requ
             .WithMetadata(Access.Admin);
     }
 
-    /// <summary>Whether a worker serves a tenant.</summary>
-    public static bool Serves(WorkerView worker, TenantId tenant) => worker.Tenants.IsDefaultOrEmpty || worker.Tenants.Contains(tenant);
-
     private async Task List(HttpContext context)
     {
         var query = new Query(context);
@@ -96,7 +94,7 @@ internal sealed class WorkerRoutes(IGrainFactory grains, IdempotentRequests requ
             var all = await grains.GetGrain<IWorkerDirectory>("all").List();
             var mine = all.Where(w =>
                 !w.InProcess
-                && Serves(w, tenant)
+                && w.Serves(tenant)
                 && scope.CanRead(Caller.Of(context).Actor, w)
                 && (state is null || w.State == state)
                 && (environment is null || w.Environments.Contains(environment.Value))
@@ -143,7 +141,7 @@ internal sealed class WorkerRoutes(IGrainFactory grains, IdempotentRequests requ
     private async ValueTask<WorkerView?> Find(HttpContext context)
     {
         var id = context.Request.RouteValues["id"] as string ?? "";
-        if (WorkerNames.IsGood(id) && await grains.GetGrain<IAgentWorker>(id).View() is { } worker && Serves(worker, Caller.Of(context).Actor.Tenant))
+        if (WorkerNames.IsGood(id) && await grains.GetGrain<IAgentWorker>(id).View() is { } worker && worker.Serves(Caller.Of(context).Actor.Tenant))
             return worker;
         await ProblemAnswer.Write(context, "not_found", "There is no such worker.");
         return null;

@@ -1,19 +1,7 @@
+using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.ApiHost.Http.Identity;
-
-/// <summary>The API's roles; everything else in a token's <c>roles</c> is a group.</summary>
-internal static class Roles
-{
-    public const string Viewer = "viewer";
-    public const string Operator = "operator";
-    public const string Approver = "approver";
-    public const string Admin = "admin";
-    public const string Auditor = "auditor";
-
-    /// <summary>All of them: each may read.</summary>
-    public static readonly ImmutableArray<string> All = [Viewer, Operator, Approver, Admin, Auditor];
-}
 
 /// <summary>Who may use a route; stands on the group, a route may narrow it. A route without one is refused to everybody.</summary>
 internal sealed record Access

@@ -1,7 +1,7 @@
-namespace Cavra.Actors.ApiHost.Endpoints.Audit;
+namespace Cavra.Actors.Application.Evidence;
 
 /// <summary>Tables for spreadsheets (RFC 4180).</summary>
-internal static class Csv
+public static class Csv
 {
     /// <summary>Media type of the answers.</summary>
     public const string Type = "text/csv; charset=utf-8";

@@ -1,6 +1,8 @@
-namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
+using Microsoft.Extensions.Logging;
 
-internal sealed partial class SampleRunbooks
+namespace Cavra.Actors.Application.SampleData;
+
+public sealed partial class SampleRunbookLoader
 {
     [LoggerMessage(5401, LogLevel.Warning, "Sample runbook {RunbookId} was not stored: {Reason}")]
     private partial void Refused(string runbookId, string reason);

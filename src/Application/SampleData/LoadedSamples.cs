@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Cavra.Actors.Installation.Files;
 
-namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
+namespace Cavra.Actors.Application.SampleData;
 
 /// <summary>
 /// Which text of each sample's file a tenant had last: so a version that came from the file is told from one that a person wrote. A line for each in

@@ -1,22 +1,17 @@
 using System.Security.Cryptography;
-using Cavra.Actors.ApiHost.Hosting;
-using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Sessions;
+using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
+namespace Cavra.Actors.Application.SampleData;
 
-/// <summary>
-/// Gives a development installation's tenants the sample runbooks, and their changes for as long as nobody stored a version of his own. The folder
-/// is setting <c>CAVRA_RUNBOOKS</c>, else <c>runbooks</c> of the source tree (<c>CAVRA_HOME</c>, or above this program) or of the package.
-/// </summary>
-internal sealed partial class SampleRunbooks(
-    IGrainFactory grains, IInputFileStore files, ApiSettings settings, IConfiguration configuration, ILogger<SampleRunbooks> logger)
-    : IHostedLifecycleService
+/// <summary>Stores the sample runbooks for tenants, and keeps each one up to date until someone stores their own version of it.</summary>
+public sealed partial class SampleRunbookLoader(IGrainFactory grains, IInputFileStore files, ILogger<SampleRunbookLoader> logger)
 {
     private const string Self = "system";
     private const string FirstReleaseSelf = "admin";
@@ -24,20 +19,19 @@ internal sealed partial class SampleRunbooks(
     // The one place of a sample that differs from installation to installation; the sample says so where it stands.
     private const string SampleTriage = "/var/lib/cavra-actors/triage";
 
-    /// <summary>After the ports are open: workers that look for a host that was restarted do not wait for samples.</summary>
-    public async Task StartedAsync(CancellationToken cancellationToken)
+    /// <summary>Loads the runbooks in a folder. A failure is logged, and the next start retries.</summary>
+    public async Task LoadAsync(string folder, IReadOnlyList<string> tenants, DataDirectory data, CancellationToken cancellationToken)
     {
-        if (!settings.IsDevelopment || Folder() is not { } folder) return;
-        var samples = LoadedSamples.Read(settings.Data);
+        var samples = LoadedSamples.Read(data);
         var isWhole = true;
         foreach (var file in Directory.EnumerateFiles(folder).Where(f => Path.GetExtension(f) is ".yaml" or ".md").Order(StringComparer.Ordinal))
         {
-            var text = (await File.ReadAllTextAsync(file, cancellationToken)).Replace(SampleTriage, settings.Data.Triage, StringComparison.Ordinal);
+            var text = (await File.ReadAllTextAsync(file, cancellationToken)).Replace(SampleTriage, data.Triage, StringComparison.Ordinal);
             var id = RunbookLoader.IdOf(text) ?? Path.GetFileNameWithoutExtension(file);
-            foreach (var tenant in DevelopmentFiles.People.Select(p => p.Tenant).Distinct())
+            foreach (var tenant in tenants)
                 try
                 {
-                    await Give(tenant, id, text, file, samples);
+                    await StoreSampleAsync(tenant, id, text, file, samples);
                 }
                 catch (Exception e) when (!cancellationToken.IsCancellationRequested)
                 {
@@ -51,22 +45,7 @@ internal sealed partial class SampleRunbooks(
         if (isWhole) samples.Write();
     }
 
-    /// <inheritdoc/>
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    /// <inheritdoc/>
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    /// <inheritdoc/>
-    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    /// <inheritdoc/>
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    /// <inheritdoc/>
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    private async Task Give(string tenant, string id, string text, string file, LoadedSamples samples)
+    private async Task StoreSampleAsync(string tenant, string id, string text, string file, LoadedSamples samples)
     {
         var catalog = grains.GetGrain<IRunbookCatalog>(tenant);
         var newest = await catalog.Get(id, null);
@@ -78,7 +57,7 @@ internal sealed partial class SampleRunbooks(
             return;
         }
 
-        var folders = await Folders(new TenantId(tenant), text, file);
+        var folders = await StoreFoldersAsync(new TenantId(tenant), text, file);
         if (newest?.Source != text || folders.Values.Any(digest => !newest.CanonicalJson.Contains(digest, StringComparison.Ordinal)))
         {
             var actor = new Actor { Subject = Self, Tenant = new TenantId(tenant), Roles = [Roles.Admin] };
@@ -93,7 +72,7 @@ internal sealed partial class SampleRunbooks(
         if (newest is not null) samples.Note(tenant, id, newest.Source);
     }
 
-    private async Task<ImmutableSortedDictionary<string, string>> Folders(TenantId tenant, string text, string file)
+    private async Task<ImmutableSortedDictionary<string, string>> StoreFoldersAsync(TenantId tenant, string text, string file)
     {
         var stored = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
         foreach (var path in RunbookLoader.FoldersOf(text))
@@ -112,17 +91,4 @@ internal sealed partial class SampleRunbooks(
     /// </summary>
     private static bool IsFromFile(RunbookDocument newest, LoadedSamples samples, string tenant) => newest.CreatedBy == Self
         || (samples.AreNew ? newest.Version == 1 && newest.CreatedBy == FirstReleaseSelf : samples.Has(tenant, newest.RunbookId, newest.Source));
-
-    private string? Folder()
-    {
-        if (configuration["RUNBOOKS"] is { Length: > 0 } configured)
-            return Directory.Exists(configured) ? configured : null;
-        if (Environment.GetEnvironmentVariable("CAVRA_HOME") is { Length: > 0 } home && Directory.Exists(Path.Combine(home, "runbooks")))
-            return Path.Combine(home, "runbooks");
-        var packaged = Path.Combine(AppContext.BaseDirectory, "runbooks");
-        if (Directory.Exists(packaged)) return packaged;
-        var above = new DirectoryInfo(AppContext.BaseDirectory);
-        while (above is not null && !File.Exists(Path.Combine(above.FullName, "Cavra.Actors.sln"))) above = above.Parent;
-        return above is not null && Directory.Exists(Path.Combine(above.FullName, "runbooks")) ? Path.Combine(above.FullName, "runbooks") : null;
-    }
 }

@@ -1,0 +1,45 @@
+using Cavra.Actors.Application.SampleData;
+
+namespace Cavra.Actors.ApiHost.Hosting;
+
+/// <summary>
+/// Loads the sample runbooks when a development installation starts. The folder is the setting <c>CAVRA_RUNBOOKS</c>, or else <c>runbooks</c> in the
+/// source tree (<c>CAVRA_HOME</c>, or above this program) or in the package.
+/// </summary>
+internal sealed class SampleRunbooks(SampleRunbookLoader loader, ApiSettings settings, IConfiguration configuration) : IHostedLifecycleService
+{
+    /// <summary>After the ports are open: workers that look for a host that was restarted do not wait for samples.</summary>
+    public async Task StartedAsync(CancellationToken cancellationToken)
+    {
+        if (!settings.IsDevelopment || Folder() is not { } folder) return;
+        await loader.LoadAsync(folder, [.. DevelopmentFiles.People.Select(p => p.Tenant).Distinct()], settings.Data, cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <inheritdoc/>
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <inheritdoc/>
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <inheritdoc/>
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <inheritdoc/>
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    private string? Folder()
+    {
+        if (configuration["RUNBOOKS"] is { Length: > 0 } configured)
+            return Directory.Exists(configured) ? configured : null;
+        if (Environment.GetEnvironmentVariable("CAVRA_HOME") is { Length: > 0 } home && Directory.Exists(Path.Combine(home, "runbooks")))
+            return Path.Combine(home, "runbooks");
+        var packaged = Path.Combine(AppContext.BaseDirectory, "runbooks");
+        if (Directory.Exists(packaged)) return packaged;
+        var above = new DirectoryInfo(AppContext.BaseDirectory);
+        while (above is not null && !File.Exists(Path.Combine(above.FullName, "Cavra.Actors.sln"))) above = above.Parent;
+        return above is not null && Directory.Exists(Path.Combine(above.FullName, "runbooks")) ? Path.Combine(above.FullName, "runbooks") : null;
+    }
+}

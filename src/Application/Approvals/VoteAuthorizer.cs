@@ -1,0 +1,29 @@
+using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Registries;
+using Cavra.Actors.BreakGlass;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Application.Approvals;
+
+/// <summary>Applies the voting rules that need data outside the run: service account tokens and break-glass access.</summary>
+public sealed class VoteAuthorizer(IGrainFactory grains, AccountLimits accounts)
+{
+    /// <summary>
+    /// Returns the vote to send to the run. An admin votes under the ticket's active break-glass grant. An admin who is also an approver votes as an
+    /// approver, unless the vote names the admin role.
+    /// </summary>
+    public async Task<Edit<DecideStep>> AuthorizeAsync(DecideStep vote, SessionView run)
+    {
+        var actor = vote.Actor;
+        if (accounts.HasSeenTokenFor(actor, run.RequestedBy, run.CreatedAt))
+            return Edit<DecideStep>.Refused("self_approval", $"You created a token for {run.RequestedBy}, so you cannot approve or reject its runs.");
+        if (!actor.Holds(Roles.Admin) || (actor.Holds(Roles.Approver) && vote.ApproverRole != Roles.Admin)) return new(vote);
+
+        var grant = await grains.GetGrain<IBreakGlass>(actor.Tenant.Value).ActiveFor(run.TicketId);
+        if (grant is not null) return new(vote with { BreakGlass = grant });
+        return actor.Holds(Roles.Approver)
+            ? new(vote)
+            : Edit<DecideStep>.Refused(
+                "forbidden", $"An admin decides only while break-glass is in force for the ticket, and none is for {run.TicketId}.");
+    }
+}

@@ -1,0 +1,45 @@
+using Cavra.Actors.Evidence.Bundles;
+using Cavra.Actors.Evidence.Signing;
+using Cavra.Actors.Journal;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Retention;
+
+namespace Cavra.Actors.Application.Evidence;
+
+/// <summary>
+/// Whether a session's chain of events holds. <paramref name="Events"/> were checked, against the head <paramref name="Head"/>; a break says where
+/// and why. <paramref name="Archive"/> is where the evidence of an archived session lies: what retention removed is vouched for by the signed line
+/// that it left.
+/// </summary>
+public sealed record ChainView(bool Intact, long Events, string Head, ChainBreak? Break, string? Archive = null);
+
+/// <summary>Verifies the hash chain of a run's stored events.</summary>
+public sealed class ChainVerifier(ISessionReader sessions, IRetentionStore retention, EvidenceKeys keys)
+{
+    private const int PageEvents = 1000;
+
+    /// <summary>Hashes every event up to a head again.</summary>
+    public async Task<ChainView> VerifyAsync(EvidenceHead head, CancellationToken cancellationToken)
+    {
+        var (tenant, session, upTo) = (head.Session.TenantId, head.Session.SessionId, head.Session.LastEventSeq);
+        var archive = await retention.Find(tenant, session, cancellationToken);
+        if (archive is not null && !(Tombstone.IsGood(archive, keys) && archive.Head.AsSpan().SequenceEqual(head.Hash.AsSpan())))
+            return View(new(upTo, "the line that retention left is not what this installation signed, or does not end where the session does"), 0);
+        if (archive is { Stage: RetentionStage.RemovingEvents or RetentionStage.EventsRemoved }) return View(null, upTo);
+        var walk = new ChainWalk(tenant, session, archive is not null);
+        while (walk.Last < upTo)
+        {
+            var page = await sessions.Events(tenant, session, walk.Last, (int)Math.Min(PageEvents, upTo - walk.Last), cancellationToken);
+            if (page.IsEmpty) break;
+            foreach (var stored in page)
+            {
+                if (walk.Take(stored) is { } found) return View(found, walk.Last);
+            }
+        }
+
+        return View(walk.End(head.Hash), walk.Last);
+
+        ChainView View(ChainBreak? found, long events) =>
+            new(found is null, events, Convert.ToHexStringLower(head.Hash.AsSpan()), found, archive?.Location);
+    }
+}

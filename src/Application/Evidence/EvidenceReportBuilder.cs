@@ -1,0 +1,193 @@
+using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Approvals;
+using Cavra.Actors.BreakGlass;
+using Cavra.Actors.Evidence.Bundles;
+using Cavra.Actors.Evidence.Signing;
+using Cavra.Actors.Identity;
+using Cavra.Actors.OnCall;
+using Cavra.Actors.Policy;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Application.Evidence;
+
+/// <summary>A run in an auditor's report: who asked, who approved what, what ran and how it ended; and whether its record holds.</summary>
+public sealed record EvidenceRun(SessionView Session, ChainView Chain);
+
+/// <summary>Builds an auditor's report for a period: the list of runs, or a signed archive of their bundles.</summary>
+public sealed class EvidenceReportBuilder(
+    ISessionReader sessions,
+    IEvidenceReader evidence,
+    ChainVerifier chains,
+    EvidenceExporter exporter,
+    EvidenceKey key,
+    AccountLimits accounts,
+    IBreakGlassReader breakGlasses,
+    IPolicyProposals policies)
+{
+    /// <summary>The maximum number of runs in one archive.</summary>
+    public const int MaxRuns = 10_000;
+
+    private const int PageSize = 100;
+
+    // A break-glass request is confirmed and expires within this time.
+    private static readonly TimeSpan MaxBreakGlassAge = TimeSpan.FromDays(1);
+
+    private static readonly string[] Columns =
+    [
+        "session", "ticket", "runbook", "version", "environment", "requested_by", "requested_at", "ended_at", "state", "approved_by", "record", "file",
+    ];
+
+    /// <summary>Lists the runs that the actor may see, each with the result of verifying its event chain.</summary>
+    public async Task<Page<EvidenceRun>> ListRunsAsync(Actor actor, SessionFilter filter, CancellationToken cancellationToken)
+    {
+        var page = await sessions.List(actor.Tenant, filter, cancellationToken);
+        var runs = ImmutableArray.CreateBuilder<EvidenceRun>(page.Items.Length);
+        foreach (var session in page.Items.Where(s => accounts.Sees(actor, s.Environment)))
+        {
+            if (await evidence.Head(actor.Tenant, session.SessionId, cancellationToken) is { } head)
+                runs.Add(new(await AddEmergencyAsync(session, cancellationToken), await chains.VerifyAsync(head, cancellationToken)));
+        }
+
+        return new(runs.ToImmutable(), page.NextCursor);
+    }
+
+    /// <summary>Returns why the actor cannot get an archive of these runs, or null.</summary>
+    public async Task<Refusal?> CheckArchiveAsync(Actor actor, SessionFilter filter, CancellationToken cancellationToken)
+    {
+        // The manifest claims to be complete, so a service account needs access to every requested environment.
+        var environments = filter.Environment is { } one ? [one] : Enum.GetValues<TargetEnvironment>();
+        if (environments.Select(e => accounts.Scope(actor, null, e)).FirstOrDefault(r => r is not null) is { } outOfScope) return outOfScope;
+
+        var counts = await sessions.Counts(actor.Tenant, filter, cancellationToken);
+        return counts.Complete && counts.Items.Sum(c => c.Count) <= MaxRuns
+            ? null
+            : FieldRefusal.Create("since", $"leads to {MaxRuns:N0} runs or more, too many for one archive: choose a shorter time or an environment");
+    }
+
+    /// <summary>Writes the archive. The filter must have a start and an end; <paramref name="extendManifest"/> adds further signed data.</summary>
+    public async Task WriteArchiveAsync(
+        Author author,
+        Stream target,
+        SessionFilter filter,
+        DateTimeOffset now,
+        Func<ArchiveManifest, ArchiveManifest> extendManifest,
+        CancellationToken cancellationToken)
+    {
+        await using var archive = await SignedZip.Begin(target, now, cancellationToken, isOfBundles: true);
+        var runs = await AddMembersAsync(author, archive, filter with { Limit = PageSize }, cancellationToken);
+        var manifest = new ArchiveManifest
+        {
+            Format = ArchiveManifest.CurrentFormat,
+            TenantId = author.Actor.Tenant.Value,
+            CreatedAt = now,
+            CreatedBy = author.Actor.Subject,
+            Kid = key.KeyId,
+            Since = filter.Since!.Value,
+            Until = filter.Until!.Value,
+            Environment = filter.Environment is { } environment ? WireNames<TargetEnvironment>.Name(environment) : null,
+            Runs = runs,
+            Members = [],
+        };
+        await archive.Seal(members => (extendManifest(manifest) with { Members = members }).ToBytes(), key, cancellationToken);
+    }
+
+    private async Task<ImmutableArray<ArchivedRun>> AddMembersAsync(
+        Author author, SignedZip archive, SessionFilter filter, CancellationToken cancellationToken)
+    {
+        var runs = ImmutableArray.CreateBuilder<ArchivedRun>();
+        var tenant = author.Actor.Tenant;
+        var table = new StringBuilder(Csv.Mark);
+        Csv.Row(table, Columns);
+        do
+        {
+            var page = await sessions.List(tenant, filter, cancellationToken);
+            foreach (var session in page.Items)
+            {
+                if (await evidence.Head(tenant, session.SessionId, cancellationToken) is not { } head) continue;
+                var bundle = await exporter.AddBundleAsync(author, archive, head, cancellationToken);
+                runs.Add(new(session.SessionId.Value, bundle.File));
+                AppendRow(table, await AddEmergencyAsync(session, cancellationToken), bundle);
+            }
+
+            filter = filter with { Cursor = page.NextCursor };
+        }
+        while (filter.Cursor is not null);
+        await archive.Add(MemberNames.BreakGlasses, await ReadBreakGlassesAsync(tenant, filter, cancellationToken), cancellationToken);
+        await archive.Add(MemberNames.Policies, await ReadPoliciesAsync(tenant, filter, cancellationToken), cancellationToken);
+        await archive.Add(MemberNames.Runs, Encoding.UTF8.GetBytes(table.ToString()), cancellationToken);
+        return runs.ToImmutable();
+    }
+
+    /// <summary>Serializes the break-glass grants that runs of the period may have used.</summary>
+    private async Task<byte[]> ReadBreakGlassesAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken)
+    {
+        var items = ImmutableArray.CreateBuilder<BreakGlassItem>();
+        for (string? cursor = null; ;)
+        {
+            var page = await breakGlasses.List(tenant, PageSize, cursor, cancellationToken);
+            items.AddRange(page.Items.Where(b => b.RequestedAt < filter.Until && b.RequestedAt >= filter.Since - MaxBreakGlassAge));
+            cursor = page.NextCursor;
+            if (cursor is null || page.Items[^1].RequestedAt < filter.Since - MaxBreakGlassAge) break;
+        }
+
+        return JsonSerializer.SerializeToUtf8Bytes(items.ToImmutable(), WireJson.Options);
+    }
+
+    /// <summary>Serializes the policies accepted during the period, and the one that was active at its start.</summary>
+    private async Task<byte[]> ReadPoliciesAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken)
+    {
+        var items = ImmutableArray.CreateBuilder<PolicyProposal>();
+        for (string? cursor = null; ;)
+        {
+            var page = await policies.List(tenant, ProposalState.Accepted, PageSize, cursor, cancellationToken);
+            items.AddRange(page.Items.Where(p => p.DecidedAt < filter.Until));
+            cursor = page.NextCursor;
+            if (cursor is null) break;
+        }
+
+        var texts = ImmutableArray.CreateBuilder<PolicyProposal>();
+        foreach (var item in items.OrderByDescending(p => p.DecidedAt))
+        {
+            texts.Add(await policies.Find(tenant, item.ProposalId, cancellationToken) ?? item);
+            if (item.DecidedAt < filter.Since) break;
+        }
+
+        return JsonSerializer.SerializeToUtf8Bytes(texts.ToImmutable(), WireJson.Options);
+    }
+
+    /// <summary>An emergency change has no approval, and run lists do not mark it, so it is looked up separately.</summary>
+    private async Task<SessionView> AddEmergencyAsync(SessionView session, CancellationToken cancellationToken) =>
+        await breakGlasses.Find(session.TenantId, VoteRight.AloneIn(session.SessionId), cancellationToken) is { } alone
+            ? session with { BreakGlass = alone.BreakGlassId }
+            : session;
+
+    private static void AppendRow(StringBuilder table, SessionView session, ExportedBundle bundle) => Csv.Row(
+        table,
+        $"{session.SessionId}",
+        session.TicketId,
+        session.RunbookId,
+        $"{session.RunbookVersion}",
+        WireNames<TargetEnvironment>.Name(session.Environment),
+        session.RequestedBy,
+        WireTime.Text(session.CreatedAt),
+        session.CompletedAt is { } ended ? WireTime.Text(ended) : "",
+        WireNames<SessionState>.Name(session.State),
+        FormatApprovers(session),
+        bundle.Break is { } broken ? $"broken at event {broken.EventId}: {broken.Reason}" : "intact",
+        bundle.File
+    );
+
+    private static string FormatApprovers(SessionView session)
+    {
+        var votes = session.Approvals.SelectMany(a => a.Votes.Where(v => v.Approved).Select(v => FormatVoter(a.Quorum, v)));
+        return string.Join("; ", votes.Prepend(VoteRight.NobodyAsked(session.BreakGlass)).OfType<string>().Distinct());
+    }
+
+    // An on-call role already says who was on call.
+    private static string FormatVoter(string quorum, ApprovalVote vote) =>
+        $"{vote.By} ({vote.Role}){(OnCallRole.Is(vote.Role) ? "" : VoteRight.Of(quorum, vote.BreakGlass, vote.Held))}";
+}

@@ -1,0 +1,141 @@
+using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Investigations;
+using Cavra.Actors.Operations;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Application.Investigations;
+
+/// <summary>A request to open or join the investigation of a ticket.</summary>
+public sealed record InvestigationRequest(string Ticket, EnvironmentProfile? Profile, string? Reason, string? PageName, string? Page);
+
+/// <summary>Opens, joins and closes investigations. A ticket has at most one open investigation.</summary>
+public sealed class InvestigationService(
+    IInvestigations investigations, ISessionIds ids, ISessionReader sessions, IClusterFormat format, AccountLimits accounts, TimeProvider time)
+{
+    private const int MaxUpdateAttempts = 5;
+
+    /// <summary>Returns the environment in which an investigation's commands run.</summary>
+    public static TargetEnvironment GetEnvironment(Investigation investigation) => EnvironmentProfiles.Of(investigation.EnvironmentProfile).Environment;
+
+    /// <summary>Returns a refusal if the investigation is closed, or null.</summary>
+    public static Refusal? CheckOpen(Investigation investigation) => investigation.ClosedAt is null ? null : Refusal.Of(
+        "investigation_closed", $"{investigation.ClosedBy} closed it. To continue, open another one for {investigation.TicketId}.");
+
+    /// <summary>Returns a refusal if a service account may not run commands under the profile, or null.</summary>
+    public Refusal? CheckScope(Actor actor, EnvironmentProfile profile) =>
+        accounts.Scope(actor, AdHocCommand.RunbookId, EnvironmentProfiles.Of(profile).Environment);
+
+    /// <summary>Joins the ticket's open investigation, or opens a new one.</summary>
+    public async Task<Edit<Investigation>> OpenAsync(Author author, InvestigationRequest request, CancellationToken cancellationToken)
+    {
+        if (format.Level < FormatLevel.Fourth)
+        {
+            return Edit<Investigation>.Refused(
+                "cluster_upgrading", "Investigations need all servers and workers to be upgraded first; see GET /api/v1/cluster.");
+        }
+
+        // If two people open one concurrently, the second attempt joins the winner's.
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            if (await investigations.Open(author.Actor.Tenant, request.Ticket, cancellationToken) is { } open)
+                return await JoinAsync(author, open, request, cancellationToken);
+            if (await TryCreateAsync(author, request, cancellationToken) is { } created) return created;
+        }
+
+        return Edit<Investigation>.Refused("unavailable", "The investigation was opened and closed at the same moment; try again.");
+    }
+
+    /// <summary>Adds the actor to the participants.</summary>
+    public Task AddParticipantAsync(Actor actor, StoredInvestigation open, CancellationToken cancellationToken) =>
+        UpdateAsync(actor.Tenant, open, investigation => AddParticipant(investigation, actor), null, cancellationToken);
+
+    /// <summary>Closes an investigation once all of its commands have ended.</summary>
+    public async Task<Edit<Investigation>> CloseAsync(Author author, StoredInvestigation open, string outcome, CancellationToken cancellationToken)
+    {
+        var (actor, id) = (author.Actor, open.Investigation.InvestigationId);
+        var runs = await sessions.Counts(actor.Tenant, new() { ParentId = id }, cancellationToken);
+        var active = runs.Items.Where(s => s.State is not (SessionState.Completed or SessionState.Failed or SessionState.Cancelled)).Sum(s => s.Count);
+        if (active > 0)
+            return Edit<Investigation>.Refused("commands_running", $"{active} of its commands are running or waiting. Cancel them, or wait for them.");
+
+        var entry = CreateAuditEntry(author, "investigation.close", open.Investigation);
+        var closed = await UpdateAsync(
+            actor.Tenant, open, i => i with { ClosedBy = actor.Subject, ClosedAt = time.GetUtcNow(), Outcome = outcome }, entry, cancellationToken);
+        if (closed is not null) return new(closed);
+
+        var current = await investigations.Find(actor.Tenant, id, cancellationToken);
+        return current is null ? Edit<Investigation>.Refused("not_found", "The investigation was not found.") : new(null, CheckOpen(current.Investigation));
+    }
+
+    private async Task<Edit<Investigation>> JoinAsync(
+        Author author, StoredInvestigation open, InvestigationRequest request, CancellationToken cancellationToken)
+    {
+        var profile = open.Investigation.EnvironmentProfile;
+        if (CheckScope(author.Actor, profile) is { } outOfScope) return new(null, outOfScope);
+        if (request.Profile is not null && request.Profile != profile)
+        {
+            return Edit<Investigation>.Invalid(
+                "environment_profile",
+                $"the open investigation of {request.Ticket} is in {EnvironmentProfiles.Of(profile).Name}; close it to begin another one");
+        }
+
+        Investigation Join(Investigation before) => AddParticipant(before, author.Actor) with
+        {
+            Page = request.Page ?? before.Page,
+            PageName = request.Page is null ? before.PageName : request.PageName,
+        };
+        var entry = CreateAuditEntry(author, "investigation.join", open.Investigation);
+        return new(await UpdateAsync(author.Actor.Tenant, open, Join, entry, cancellationToken) ?? open.Investigation);
+    }
+
+    /// <summary>Returns null if someone else opened one first.</summary>
+    private async Task<Edit<Investigation>?> TryCreateAsync(Author author, InvestigationRequest request, CancellationToken cancellationToken)
+    {
+        if (request.Profile is not { } profile)
+            return Edit<Investigation>.Invalid("environment_profile", "is required: no investigation of this ticket is open");
+        if (CheckScope(author.Actor, profile) is { } outOfScope) return new(null, outOfScope);
+
+        var created = new Investigation
+        {
+            InvestigationId = await ids.Next(cancellationToken),
+            TicketId = request.Ticket,
+            EnvironmentProfile = profile,
+            Reason = request.Reason,
+            OpenedBy = author.Actor.Subject,
+            OpenedAt = time.GetUtcNow(),
+            People = [author.Actor.Subject],
+            PageName = request.PageName,
+            Page = request.Page,
+        };
+        return await investigations.Add(created, CreateAuditEntry(author, "investigation.open", created)) ? new(created) { IsNew = true } : null;
+    }
+
+    /// <summary>Applies a change, and retries after a concurrent update. Returns null if the investigation was closed meanwhile.</summary>
+    private async Task<Investigation?> UpdateAsync(
+        TenantId tenant, StoredInvestigation stored, Func<Investigation, Investigation> change, AuditEntry? audit, CancellationToken cancellationToken)
+    {
+        for (var attempt = 0; attempt < MaxUpdateAttempts; attempt++)
+        {
+            var changed = change(stored.Investigation);
+            if (changed == stored.Investigation || await investigations.Change(tenant, stored with { Investigation = changed }, audit)) return changed;
+            if (await investigations.Find(tenant, changed.InvestigationId, cancellationToken) is not { Investigation.ClosedAt: null } newer) return null;
+            stored = newer;
+        }
+
+        throw new StoreUnavailableException("Too many concurrent changes to the investigation; try again.");
+    }
+
+    private static Investigation AddParticipant(Investigation investigation, Actor actor) =>
+        investigation.People.Length >= Investigation.MaxPeople || investigation.People.Contains(actor.Subject)
+            ? investigation
+            : investigation with { People = investigation.People.Add(actor.Subject) };
+
+    private AuditEntry CreateAuditEntry(Author author, string action, Investigation investigation) =>
+        author.CreateAuditEntry(time.GetUtcNow(), action, $"investigation:{investigation.InvestigationId}", investigation.TicketId);
+}

@@ -1,0 +1,33 @@
+using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Application.Investigations;
+
+/// <summary>Rules for ad hoc commands that inspect a paused run: they may act only on that run's hosts.</summary>
+public static class PausedRunCommands
+{
+    /// <summary>Returns a refusal unless the run is paused.</summary>
+    public static Refusal? CheckPaused(SessionView run) =>
+        run.State == SessionState.Paused ? null : Refusal.Of("not_paused", "You can run commands only in a paused run.");
+
+    /// <summary>Lists the hosts of the current step, or those of all steps if it has none.</summary>
+    public static ImmutableArray<string> ListHosts(SessionView run)
+    {
+        var current = run.Steps.FirstOrDefault(s => s.StepNumber == run.CurrentStep);
+        var steps = current is { Hosts.IsDefaultOrEmpty: false } ? [current] : run.Steps.Where(s => !s.Hosts.IsDefaultOrEmpty);
+        return [.. steps.SelectMany(s => s.Hosts).Select(h => h.Host).Distinct()];
+    }
+
+    /// <summary>Refuses other hosts, and gives the run's hosts to commands that name none.</summary>
+    public static Edit<AdHocCommand> RestrictToHosts(AdHocCommand command, ImmutableArray<string> hosts)
+    {
+        var other = command.All().SelectMany(c => c.Hosts).FirstOrDefault(host => !hosts.Contains(host));
+        if (other is not null)
+            return Edit<AdHocCommand>.Invalid("hosts", $"{other} is no host of the run; it has {(hosts.IsEmpty ? "none" : string.Join(", ", hosts))}");
+
+        AdHocCommand ApplyDefault(AdHocCommand each) => each.Hosts.IsEmpty ? each with { Hosts = hosts } : each;
+        return new(ApplyDefault(command) with { Then = [.. command.Then.Select(ApplyDefault)] });
+    }
+}

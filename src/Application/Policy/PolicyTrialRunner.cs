@@ -1,0 +1,70 @@
+using Cavra.Actors.Identity;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Policy.Trials;
+using Cavra.Actors.Queries;
+
+namespace Cavra.Actors.Application.Policy;
+
+/// <summary>Evaluates past runs against a candidate policy and the active one. It uses the thread pool, so grains must not call it.</summary>
+public sealed class PolicyTrialRunner(IPastRuns runs, PolicyDataSource policy, TimeProvider time) : IDisposable
+{
+    private const int MaxRuns = 200_000;
+    private const int PageSize = 1_000;
+
+    // A trial works an eighth of the time, so that live runs are barely affected. On a busy machine it pauses less: 100,000 runs take a minute at most.
+    private const int PauseFactor = 7;
+    private static readonly TimeSpan MaxPageDuration = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan DefaultPeriod = TimeSpan.FromDays(90);
+
+    // One trial at a time: each occupies a processor for seconds.
+    private readonly SemaphoreSlim _trialLock = new(1);
+
+    /// <inheritdoc/>
+    public void Dispose() => _trialLock.Dispose();
+
+    /// <summary>Reports the differences for runs since the given time (90 days ago by default).</summary>
+    public async Task<PolicyTrialReport> RunAsync(TenantId tenant, PolicyData candidate, DateTimeOffset? since, CancellationToken cancellationToken)
+    {
+        var start = since ?? time.GetUtcNow() - DefaultPeriod;
+        await _trialLock.WaitAsync(cancellationToken);
+        try
+        {
+            var trial = new PolicyTrial(policy.Of(tenant), candidate);
+            return trial.Report(start, isComplete: await EvaluateRunsAsync(trial, tenant, start, cancellationToken));
+        }
+        finally
+        {
+            _trialLock.Release();
+        }
+    }
+
+    /// <summary>Returns false if a limit stopped the trial early.</summary>
+    private async Task<bool> EvaluateRunsAsync(PolicyTrial trial, TenantId tenant, DateTimeOffset since, CancellationToken cancellationToken)
+    {
+        var last = new SessionId(0);
+        for (var evaluated = 0; evaluated < MaxRuns && !trial.IsTruncated; evaluated += PageSize)
+        {
+            var started = time.GetTimestamp();
+            var page = await runs.Page(tenant, since, last, PageSize, cancellationToken);
+            var plans = await runs.Plans(tenant, [.. page.Select(r => r.PlanDigest).Distinct(StringComparer.Ordinal)], cancellationToken);
+            await Task.Run(
+                () =>
+                {
+                    foreach (var run in page)
+                    {
+                        cancellationToken.ThrowIfCancellationRequested();
+                        trial.Add(run, plans[run.PlanDigest]);
+                    }
+                },
+                cancellationToken);
+            if (page.Length < PageSize) return true;
+            last = page[^1].SessionId;
+            await Task.Delay(CalculatePause(time.GetElapsedTime(started)), time, cancellationToken);
+        }
+
+        return false;
+    }
+
+    private static TimeSpan CalculatePause(TimeSpan worked) =>
+        TimeSpan.FromTicks(Math.Max(0, Math.Min(worked.Ticks * PauseFactor, (MaxPageDuration - worked).Ticks)));
+}
