@@ -1,6 +1,9 @@
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Approvals;
 using Cavra.Actors.BreakGlass;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Application.Approvals;
@@ -25,5 +28,15 @@ public sealed class VoteAuthorizer(IGrainFactory grains, AccountLimits accounts)
             ? new(vote)
             : Edit<DecideStep>.Refused(
                 "forbidden", $"An admin decides only while break-glass is in force for the ticket, and none is for {run.TicketId}.");
+    }
+
+    /// <summary>Returns the error code that a vote by the actor would get, or null if the actor may vote.</summary>
+    public async Task<string?> FindObstacleAsync(ApprovalItem item, Actor actor)
+    {
+        var obstacle = Eligibility.Obstacle(item, actor);
+        var mayBreakGlass = obstacle is "forbidden" or "not_eligible" && actor.Holds(Roles.Admin)
+            && !Eligibility.IsRequester(item, actor) && !Eligibility.HasSuppliedValue(item, actor.Subject);
+        if (mayBreakGlass && await grains.GetGrain<IBreakGlass>(actor.Tenant.Value).ActiveFor(item.TicketId) is not null) obstacle = null;
+        return obstacle ?? (accounts.HasSeenTokenFor(actor, item.RequestedBy, item.RequestedAt) ? "self_approval" : null);
     }
 }

@@ -22,7 +22,7 @@ internal static class AccountBody
             Team = body.Name("team", "The team to ask about it", AccountRules.MaxOwner),
             Description = body.MaskedText("description", "What it is for", AccountRules.MaxText),
             Roles = Distinct(body.Names("roles", "viewer, operator or both; operator when absent", 10, AccountRules.MaxOwner))
-                ?? [Http.Identity.Roles.Operator],
+                ?? [Application.Accounts.Roles.Operator],
             Runbooks = Distinct(body.Names(
                 "runbooks", "Ids, or beginnings such as rb-disk-*; all when absent", AccountRules.MaxRunbooks, AccountRules.MaxRunbook)) ?? [],
             Environments = [.. body.Several<TargetEnvironment>("environments", "All when absent", 10, 20, "each").Distinct().Order()],

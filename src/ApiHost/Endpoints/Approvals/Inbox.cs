@@ -3,8 +3,8 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Approvals;
-using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks.Approvals;
@@ -13,7 +13,7 @@ using Cavra.Actors.Subjects;
 namespace Cavra.Actors.ApiHost.Endpoints.Approvals;
 
 /// <summary><c>GET /api/v1/approvals</c>: what waits for a decision, by time left, and whether the caller may give it.</summary>
-internal sealed class Inbox(IApprovalReader reader, ISubjectDirectory directory, IGrainFactory grains, AccountLimits accounts, TimeProvider time)
+internal sealed class Inbox(IApprovalReader reader, ISubjectDirectory directory, VoteAuthorizer votes, AccountLimits accounts, TimeProvider time)
 {
     private const int MostHosts = 20;
 
@@ -88,12 +88,7 @@ internal sealed class Inbox(IApprovalReader reader, ISubjectDirectory directory,
     private async Task<ApprovalItem> ForCaller(ApprovalItem item, Actor actor)
     {
         var open = item.State.IsOpen();
-        var reason = Eligibility.Obstacle(item, actor);
-        // An admin may decide while break-glass is in force for the ticket.
-        if (reason is "forbidden" or "not_eligible" && actor.Holds(Roles.Admin) && !Eligibility.IsRequester(item, actor)
-            && !Eligibility.HasSuppliedValue(item, actor.Subject)
-            && await grains.GetGrain<IBreakGlass>(actor.Tenant.Value).ActiveFor(item.TicketId) is not null) reason = null;
-        if (reason is null && accounts.HasSeenTokenFor(actor, item.RequestedBy, item.RequestedAt)) reason = "self_approval";
+        var reason = await votes.FindObstacleAsync(item, actor);
         return (accounts.Sees(actor, item.Environment) ? item : RestrictedViews.Of(item)) with
         {
             SecondsLeft = open && item.ExpiresAt is { } at ? Math.Max(0, (long)(at - time.GetUtcNow()).TotalSeconds) : 0,

@@ -46,7 +46,7 @@ internal sealed record ClaimMap
     public IEnumerable<string> Effective(IReadOnlyCollection<string> named)
     {
         if (Granted is null) return named;
-        var groups = named.Where(n => !Http.Identity.Roles.All.Contains(n));
+        var groups = named.Where(n => !Application.Accounts.Roles.All.Contains(n));
         return groups.Concat(named.SelectMany(n => Granted.GetValueOrDefault(n, []))).Distinct(StringComparer.Ordinal);
     }
 }
