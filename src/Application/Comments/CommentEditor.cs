@@ -31,12 +31,14 @@ public sealed class CommentEditor(IRunComments comments, TimeProvider time)
     {
         var comment = await comments.Find(author.Actor.Tenant, parent, id, cancellationToken);
         if (comment is null) return Edit<RunComment>.Refused("not_found", "The comment was not found.");
-        if (comment.Author != author.Actor.Subject) return Edit<RunComment>.Refused("not_author", $"Only {comment.Author} may withdraw this comment.");
+        if (comment.Author != author.Actor.Subject)
+            return Edit<RunComment>.Refused("not_author", $"Only {comment.Author} may withdraw this comment.");
         if (comment.WithdrawnAt is not null) return new(comment with { Text = null });
 
         var now = time.GetUtcNow();
         var withdrawn = comment with { Text = null, WithdrawnAt = now };
-        if (await comments.Withdraw(withdrawn, author.CreateAuditEntry(now, "run.comment.withdraw", $"{parentKind}:{parent}", id))) return new(withdrawn);
+        var entry = author.CreateAuditEntry(now, "run.comment.withdraw", $"{parentKind}:{parent}", id);
+        if (await comments.Withdraw(withdrawn, entry)) return new(withdrawn);
         return new(await comments.Find(author.Actor.Tenant, parent, id, cancellationToken) ?? withdrawn);
     }
 }

@@ -27,7 +27,8 @@ public sealed partial class CredentialEditor(
     public void Dispose() => _writeLock.Dispose();
 
     /// <summary>Returns the rows of a credential, optionally for one environment only.</summary>
-    public async Task<IReadOnlyList<Credential>> FindAsync(TenantId tenant, string id, TargetEnvironment? scope, CancellationToken cancellationToken) =>
+    public async Task<IReadOnlyList<Credential>> FindAsync(
+        TenantId tenant, string id, TargetEnvironment? scope, CancellationToken cancellationToken) =>
         [.. (await store.Find(tenant, id, cancellationToken)).Where(row => scope is null || row.Scope == scope)];
 
     /// <summary>Stores a new version. <paramref name="value"/> is null if Vault holds the value.</summary>

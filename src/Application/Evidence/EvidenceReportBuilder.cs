@@ -38,7 +38,8 @@ public sealed class EvidenceReportBuilder(
 
     private static readonly string[] Columns =
     [
-        "session", "ticket", "runbook", "version", "environment", "requested_by", "requested_at", "ended_at", "state", "approved_by", "record", "file",
+        "session", "ticket", "runbook", "version", "environment", "requested_by", "requested_at", "ended_at", "state", "approved_by",
+        "record", "file",
     ];
 
     /// <summary>Lists the runs that the actor may see, each with the result of verifying its event chain.</summary>

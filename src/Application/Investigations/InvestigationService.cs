@@ -21,7 +21,8 @@ public sealed class InvestigationService(
     private const int MaxUpdateAttempts = 5;
 
     /// <summary>Returns the environment in which an investigation's commands run.</summary>
-    public static TargetEnvironment GetEnvironment(Investigation investigation) => EnvironmentProfiles.Of(investigation.EnvironmentProfile).Environment;
+    public static TargetEnvironment GetEnvironment(Investigation investigation) =>
+        EnvironmentProfiles.Of(investigation.EnvironmentProfile).Environment;
 
     /// <summary>Returns a refusal if the investigation is closed, or null.</summary>
     public static Refusal? CheckOpen(Investigation investigation) => investigation.ClosedAt is null ? null : Refusal.Of(
@@ -60,9 +61,10 @@ public sealed class InvestigationService(
     {
         var (actor, id) = (author.Actor, open.Investigation.InvestigationId);
         var runs = await sessions.Counts(actor.Tenant, new() { ParentId = id }, cancellationToken);
-        var active = runs.Items.Where(s => s.State is not (SessionState.Completed or SessionState.Failed or SessionState.Cancelled)).Sum(s => s.Count);
+        var active = runs.Items.Where(s => s.State is not (SessionState.Completed or SessionState.Failed or SessionState.Cancelled))
+            .Sum(s => s.Count);
         if (active > 0)
-            return Edit<Investigation>.Refused("commands_running", $"{active} of its commands are running or waiting. Cancel them, or wait for them.");
+            return Edit<Investigation>.Refused("commands_running", $"{active} of its commands are running or waiting. Cancel them or wait.");
 
         var entry = CreateAuditEntry(author, "investigation.close", open.Investigation);
         var closed = await UpdateAsync(
@@ -70,7 +72,9 @@ public sealed class InvestigationService(
         if (closed is not null) return new(closed);
 
         var current = await investigations.Find(actor.Tenant, id, cancellationToken);
-        return current is null ? Edit<Investigation>.Refused("not_found", "The investigation was not found.") : new(null, CheckOpen(current.Investigation));
+        return current is null
+            ? Edit<Investigation>.Refused("not_found", "The investigation was not found.")
+            : new(null, CheckOpen(current.Investigation));
     }
 
     private async Task<Edit<Investigation>> JoinAsync(
@@ -118,13 +122,16 @@ public sealed class InvestigationService(
 
     /// <summary>Applies a change, and retries after a concurrent update. Returns null if the investigation was closed meanwhile.</summary>
     private async Task<Investigation?> UpdateAsync(
-        TenantId tenant, StoredInvestigation stored, Func<Investigation, Investigation> change, AuditEntry? audit, CancellationToken cancellationToken)
+        TenantId tenant, StoredInvestigation stored, Func<Investigation, Investigation> change, AuditEntry? audit,
+        CancellationToken cancellationToken)
     {
         for (var attempt = 0; attempt < MaxUpdateAttempts; attempt++)
         {
             var changed = change(stored.Investigation);
-            if (changed == stored.Investigation || await investigations.Change(tenant, stored with { Investigation = changed }, audit)) return changed;
-            if (await investigations.Find(tenant, changed.InvestigationId, cancellationToken) is not { Investigation.ClosedAt: null } newer) return null;
+            if (changed == stored.Investigation) return changed;
+            if (await investigations.Change(tenant, stored with { Investigation = changed }, audit)) return changed;
+            if (await investigations.Find(tenant, changed.InvestigationId, cancellationToken) is not { Investigation.ClosedAt: null } newer)
+                return null;
             stored = newer;
         }
 

@@ -25,7 +25,10 @@ public static class PausedRunCommands
     {
         var other = command.All().SelectMany(c => c.Hosts).FirstOrDefault(host => !hosts.Contains(host));
         if (other is not null)
-            return Edit<AdHocCommand>.Invalid("hosts", $"{other} is no host of the run; it has {(hosts.IsEmpty ? "none" : string.Join(", ", hosts))}");
+        {
+            var allowed = hosts.IsEmpty ? "none" : string.Join(", ", hosts);
+            return Edit<AdHocCommand>.Invalid("hosts", $"{other} is no host of the run; it has {allowed}");
+        }
 
         AdHocCommand ApplyDefault(AdHocCommand each) => each.Hosts.IsEmpty ? each with { Hosts = hosts } : each;
         return new(ApplyDefault(command) with { Then = [.. command.Then.Select(ApplyDefault)] });

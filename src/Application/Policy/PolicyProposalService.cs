@@ -65,7 +65,7 @@ public sealed class PolicyProposalService(
         }
 
         if (format.Level < FormatLevel.Fourth)
-            return Refusal.Of("cluster_upgrading", "Servers of an earlier release would ignore this policy. Upgrade them first; see GET /api/v1/cluster.");
+            return Refusal.Of("cluster_upgrading", "Older servers would ignore this policy. Upgrade them first; see GET /api/v1/cluster.");
         return CheckEditable() ?? (proposal.Replaces == policy.Of(actor.Tenant).Revision ? null : Outdated);
     }
 

@@ -11,7 +11,8 @@ public sealed class PolicyTrialRunner(IPastRuns runs, PolicyDataSource policy, T
     private const int MaxRuns = 200_000;
     private const int PageSize = 1_000;
 
-    // A trial works an eighth of the time, so that live runs are barely affected. On a busy machine it pauses less: 100,000 runs take a minute at most.
+    // A trial works an eighth of the time, so that live runs are barely affected.
+    // On a busy machine it pauses less, so that 100,000 runs take a minute at most.
     private const int PauseFactor = 7;
     private static readonly TimeSpan MaxPageDuration = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan DefaultPeriod = TimeSpan.FromDays(90);
