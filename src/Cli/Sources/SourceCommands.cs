@@ -6,7 +6,7 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.Sources;
 
-/// <summary><c>cavra source ...</c> (docs/guides/sources.md): repositories whose runbooks are followed.</summary>
+/// <summary><c>cavra source ...</c> (docs/guides/git-repositories.md): repositories whose runbooks are followed.</summary>
 internal static class SourceCommands
 {
     internal static readonly NamedKind Kind = new("/api/v1/sources", "source");

@@ -17,7 +17,7 @@ public sealed record HostSource
         UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
     };
 
-#pragma warning disable CS1591 // docs/guides/hosts.md documents each field under the same name.
+#pragma warning disable CS1591 // docs/guides/importing-hosts.md documents each field under the same name.
     public required string Name { get; init; }
     public required string Tenant { get; init; }
     public Uri? Url { get; init; }

@@ -76,7 +76,7 @@ public static class SettingTable
         "Notifications that a connector sends at once.");
     public static readonly Setting<bool> LiveRetries = Setting.Flag("ASSURANCE:LIVE_RETRIES",
         "Whether scheduled audit retries are carried out, or only simulated (docs/guides/assurance.md).");
-    public static readonly Setting HostSources = new("HOSTS:SOURCES", "", "a path", "JSON file of scheduled host imports (docs/guides/hosts.md).");
+    public static readonly Setting HostSources = new("HOSTS:SOURCES", "", "a path", "JSON file of scheduled host imports (docs/guides/importing-hosts.md).");
     public static readonly Setting OnCall = new("ON_CALL:SCHEDULES", "", "a path",
         "JSON file of the schedules by which people are on call, reread when it changes (docs/guides/on-call.md).");
     public static readonly Setting RetentionOutput = new("RETENTION:OUTPUT", "", Ages,
@@ -91,7 +91,7 @@ public static class SettingTable
     public static readonly Setting RetentionS3KeyId = new("RETENTION:S3:KEY_ID", "", "text", "Id of its access key.");
     public static readonly Setting RetentionS3SecretFile = new("RETENTION:S3:SECRET_FILE", "", "a path", "File with that key's secret.");
     public static readonly Setting<long> KeptFile = Setting.Size("KEPT_FILES:FILE", "1GiB",
-        "Largest file that a step may keep (docs/guides/runbook-authors.md).");
+        "Largest file that a step may keep (docs/guides/artifacts.md).");
     public static readonly Setting<long> KeptFilesOfRun = Setting.Size("KEPT_FILES:RUN", "4GiB", "The kept files of one run together.");
     public static readonly Setting<long> KeptFilesOfAll = Setting.Size("KEPT_FILES:ALL", "50GiB",
         "The kept files of all runs of a tenant together. They lie in the database.");

@@ -2,7 +2,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Hosts;
 
-/// <summary>docs/guides/hosts.md: each tenant has an SSH CA, and two while it is being changed.</summary>
+/// <summary>docs/guides/ssh-certificates.md: each tenant has an SSH CA, and two while it is being changed.</summary>
 [Collection(ApiCollection.Name)]
 public class HostCaTests(ApiFixture fixture)
 {

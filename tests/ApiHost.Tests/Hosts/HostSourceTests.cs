@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.ApiHost.Tests.Hosts;
 
-/// <summary>docs/guides/hosts.md, "Import on a schedule": from a program, and from a server on this machine.</summary>
+/// <summary>docs/guides/importing-hosts.md, "Import on a schedule": from a program, and from a server on this machine.</summary>
 [Trait("Tier", "Slow")]
 public sealed class HostSourceTests : IDisposable
 {

@@ -4,7 +4,7 @@ using Cavra.Actors.Evidence.Verification;
 
 namespace Cavra.Actors.ApiHost.Tests.Investigations;
 
-/// <summary>docs/guides/pages.md: people look into a ticket; each command is a run of its own below the investigation.</summary>
+/// <summary>docs/guides/investigations.md: people look into a ticket; each command is a run of its own below the investigation.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class InvestigationTests(ApiFixture fixture)
 {

@@ -2,7 +2,7 @@ using Cavra.Actors.Cli.Tests.StandIn;
 
 namespace Cavra.Actors.Cli.Tests.Investigations;
 
-/// <summary>docs/guides/pages.md: `cavra investigate` and `cavra do`.</summary>
+/// <summary>docs/guides/investigations.md: `cavra investigate` and `cavra do`.</summary>
 public sealed class InvestigationCommandTests
 {
     private const string Root = "/api/v1/investigations";

@@ -2,7 +2,7 @@ using Cavra.Actors.Cli.Tests.StandIn;
 
 namespace Cavra.Actors.Cli.Tests.Runbooks;
 
-/// <summary>docs/guides/pages.md: `cavra runbook list --stale`.</summary>
+/// <summary>docs/guides/archiving-runbooks.md: `cavra runbook list --stale`.</summary>
 public sealed class StaleRunbookTests
 {
     [Fact]

@@ -13,7 +13,7 @@ public sealed class RunbookPageTests
         var page = new StringBuilder("""
             # Runbook fields
 
-            Made from the code, like `GET /schemas/runbook.schema.json`. How they are used: [for runbook authors](../guides/runbook-authors.md).
+            Made from the code, like `GET /schemas/runbook.schema.json`. How they are used: [for runbook authors](../guides/writing-runbooks.md).
 
             ## The runbook
 

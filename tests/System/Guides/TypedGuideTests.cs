@@ -36,7 +36,7 @@ public sealed partial class TypedGuideTests(UsualInstallation usual) : IDisposab
     [InlineData("docs/guides/hooks.md", 5)]
     [InlineData("docs/guides/hosts.md", 6)]
     [InlineData("docs/guides/retention.md", 5)]
-    [InlineData("docs/guides/runbook-authors.md", 7)]
+    [InlineData("docs/guides/writing-runbooks.md", 4)]
     [InlineData("docs/guides/schedules.md", 5)]
     public async Task CommandsOfAPage_TypedInTheirOrder_EndWell(string page, int least)
     {

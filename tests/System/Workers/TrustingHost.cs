@@ -7,7 +7,7 @@ using Cavra.Actors.Testing.Ssh;
 namespace Cavra.Actors.SystemTests.Workers;
 
 /// <summary>
-/// A host that knows no key and trusts the installation's SSH CA, as docs/guides/hosts.md describes it. It leaves the inventory with its test.
+/// A host that knows no key and trusts the installation's SSH CA, as docs/guides/ssh-certificates.md describes it. It leaves the inventory with its test.
 /// </summary>
 internal sealed class TrustingHost : IAsyncDisposable
 {

@@ -11,7 +11,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Sources;
 /// <summary>That somebody looks for the commit.</summary>
 internal sealed record PushAnswer(bool Accepted);
 
-/// <summary>Repositories that a tenant follows (docs/guides/sources.md): who may read runbooks reads them, and admins change them.</summary>
+/// <summary>Repositories that a tenant follows (docs/guides/git-repositories.md): who may read runbooks reads them, and admins change them.</summary>
 internal sealed class SourceRoutes(ISourceStore store, ISourceDirectory directory, SourceEditor editor, IGrainFactory grains)
 {
     /// <summary>Maps the routes.</summary>

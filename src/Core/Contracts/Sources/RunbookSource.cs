@@ -7,7 +7,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Sources;
 
-/// <summary>A git repository whose runbooks a tenant follows (docs/guides/sources.md).</summary>
+/// <summary>A git repository whose runbooks a tenant follows (docs/guides/git-repositories.md).</summary>
 public sealed record RunbookSource : INamed<RunbookSource>
 {
     /// <summary>The prefix of the subject under which a source stores runbooks and proposes policies.</summary>

@@ -218,7 +218,7 @@ public sealed class RunbookUseTests
     [Fact]
     public void ExampleOfTheGuide_UsesTheSample()
     {
-        var guide = File.ReadAllText(Repository.File("docs", "guides", "runbook-authors.md")).Split("## Use another runbook")[1];
+        var guide = File.ReadAllText(Repository.File("docs", "guides", "reusing-runbooks.md"));
         _shelf.Store(File.ReadAllText(Repository.File("runbooks", "rb-restart-behind-balancer.yaml")));
 
         var runbook = _shelf.Store(guide.Split("```yaml\n")[1].Split("```")[0]);

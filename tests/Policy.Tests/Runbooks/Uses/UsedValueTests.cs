@@ -151,7 +151,7 @@ public sealed class UsedValueTests
     [Fact]
     public void ExampleOfTheGuide_IsGood()
     {
-        var guide = File.ReadAllText(Repository.File("docs", "guides", "runbook-authors.md")).Split("### Values in and out")[1].Split("```yaml\n");
+        var guide = File.ReadAllText(Repository.File("docs", "guides", "reusing-runbooks.md")).Split("## Pass values")[1].Split("```yaml\n");
 
         _shelf.Store(guide[1].Split("```")[0]);
         var runbook = _shelf.Store(guide[2].Split("```")[0]);

@@ -12,7 +12,7 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Hosts.Certificates;
 
-/// <summary><c>/api/v1/host-ca</c>: the SSH CA that hosts of the tenant trust, and its change (docs/guides/hosts.md).</summary>
+/// <summary><c>/api/v1/host-ca</c>: the SSH CA that hosts of the tenant trust, and its change (docs/guides/ssh-certificates.md).</summary>
 internal sealed class HostCaRoutes(SshAuthorities authorities, ILoginSigner signer, IClusterFormat format, IAuditLog audit, TimeProvider time)
 {
     /// <summary>Maps the routes.</summary>
