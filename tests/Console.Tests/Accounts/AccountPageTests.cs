@@ -15,9 +15,9 @@ public sealed class AccountPageTests(ConsoleFixture fixture)
         admin.Expected = complaint => complaint.Contains("/api/v1/accounts/", StringComparison.Ordinal);
         var page = admin.Page;
         await page.GotoAsync("/accounts");
-        await page.GetByRole(AriaRole.Button, new() { Name = "Add an account" }).ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Add service account" }).ClickAsync();
         await page.GetByLabel("Name", new() { Exact = true }).FillAsync("triage");
-        await page.GetByLabel("Used by").SelectOptionAsync("agent");
+        await page.GetByLabel("Account type").SelectOptionAsync("agent");
         await page.GetByLabel("Runbooks").FillAsync("disk");
         await Click(page, "Add");
         await page.Locator("textarea[aria-invalid=true]").FillAsync("rb-disk-*");
@@ -26,22 +26,22 @@ public sealed class AccountPageTests(ConsoleFixture fixture)
 
         await page.GetByRole(AriaRole.Heading, new() { Name = "triage" }).WaitForAsync();
         await page.GetByText("0 of 50").WaitForAsync();
-        await Click(page, "Make a token");
-        await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Make a token" }).ClickAsync();
+        await Click(page, "Create token");
+        await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Create token" }).ClickAsync();
         var secret = await page.Locator(".secret code").InnerTextAsync();
         (await Status(secret)).ShouldBe(200);
         await Click(page, "Done");
         (await page.ContentAsync()).ShouldNotContain(secret);
 
-        await page.GetByRole(AriaRole.Link, new() { Name = "Accounts", Exact = true }).First.ClickAsync();
-        await Click(page, "Stop all agents");
+        await page.GetByRole(AriaRole.Link, new() { Name = "Service accounts", Exact = true }).First.ClickAsync();
+        await Click(page, "Stop all AI agents");
         await page.GetByLabel("Reason").FillAsync("a loop");
-        await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Stop all agents" }).ClickAsync();
-        await page.GetByText("All agents are stopped").WaitForAsync();
+        await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Stop all AI agents" }).ClickAsync();
+        await page.GetByText("All AI agents were stopped").WaitForAsync();
         (await Status(secret)).ShouldBe(403);
         await Click(page, "Resume");
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Resume" }).ClickAsync();
-        await page.GetByRole(AriaRole.Button, new() { Name = "Stop all agents" }).WaitForAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Stop all AI agents" }).WaitForAsync();
         (await Status(secret)).ShouldBe(200);
     }
 

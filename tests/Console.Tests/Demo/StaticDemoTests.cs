@@ -16,12 +16,13 @@ public sealed class StaticDemoTests(Chromium browser)
     // Each with something that only stands there when the page has its data.
     private static readonly (string Address, string Shows)[] Pages =
     [
-        ("/", "Decide"), ("/executions", "INC-1"), ("/executions/150", "Output"), ("/approvals", "Approve"), ("/workers", "Slots in use"),
-        ("/runbooks", "Free space on a full volume"), ("/runbooks/rb-disk-pressure", "Remove rotated logs"),
+        ("/", "Action required"), ("/executions", "INC-1"), ("/executions/150", "Output"), ("/approvals", "Approve"), ("/workers", "Slots in use"),
+        ("/runbooks", "Free up disk space"), ("/runbooks/rb-disk-pressure", "Delete rotated logs"),
         ("/runbooks/rb-disk-pressure?tab=runs", "Execution time"), ("/runbooks/rb-disk-pressure?tab=versions", "From version"),
-        ("/executions/new?runbook=rb-disk-pressure&ticket=INC-1", "What would run"), ("/hosts", "web-1"), ("/schedules", "nightly-health"),
+        ("/executions/new?runbook=rb-disk-pressure&ticket=INC-1", "Delete rotated logs"), ("/hosts", "web-1"), ("/schedules", "nightly-health"),
         ("/hooks", "alertmanager"), ("/accounts", "deploy-pipeline"), ("/audit", "session.create"), ("/audit?tab=report", "All records are intact"),
-        ("/settings", "worker_orchestration"), ("/break-glass", "Break-glass"), ("/policy", "Propose the change"), ("/assurance?part=handoff", "Synthetic preview"),
+        ("/settings", "worker_orchestration"), ("/break-glass", "Break-glass"), ("/policy", "Propose change"),
+        ("/assurance?part=handoff", "Synthetic preview"),
     ];
 
     [Fact]
@@ -57,7 +58,7 @@ public sealed class StaticDemoTests(Chromium browser)
         var page = person.Page;
         await page.GotoAsync($"{site.Address}#/executions/3");
         await person.SeesState("Completed");
-        var slider = page.GetByRole(AriaRole.Slider, new() { Name = "Moment of the run" });
+        var slider = page.GetByRole(AriaRole.Slider, new() { Name = "Run history position" });
 
         await slider.PressAsync("Home");
 

@@ -23,7 +23,7 @@ public sealed class HookPageTests(ConsoleFixture fixture)
         admin.Expected = complaint => complaint.Contains("/api/v1/hooks/", StringComparison.Ordinal);
         var page = admin.Page;
         await page.GotoAsync("/hooks");
-        await page.GetByRole(AriaRole.Button, new() { Name = "Add a hook" }).ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Add webhook" }).ClickAsync();
         await page.GetByLabel("Name", new() { Exact = true }).FillAsync("disks");
         await page.GetByLabel("Rules").FillAsync(Rules.Replace("/labels/instance", "labels", StringComparison.Ordinal));
         await page.GetByRole(AriaRole.Button, new() { Name = "Add", Exact = true }).ClickAsync();
@@ -31,19 +31,19 @@ public sealed class HookPageTests(ConsoleFixture fixture)
         await PageCheck.Take(page, "console-hook-form");
         await page.GetByLabel("Rules").FillAsync(Rules);
         await page.GetByRole(AriaRole.Button, new() { Name = "Add", Exact = true }).ClickAsync();
-        await page.GetByText("The secret is shown this once.").WaitForAsync();
+        await page.GetByText("Copy the secret now.").WaitForAsync();
         var set = await page.Locator("dialog .hook-address").AllInnerTextsAsync();
         await page.GetByRole(AriaRole.Button, new() { Name = "Done" }).ClickAsync();
-        await page.GetByText("Nothing was delivered yet.").WaitForAsync();
+        await page.GetByText("No deliveries yet.").WaitForAsync();
 
         await Deliver(set[0].Trim(), set[1].Trim(), "DiskFull", "Quiet");
         await page.ReloadAsync();
 
         await page.GetByRole(AriaRole.Link, new() { NameRegex = new("^Run [0-9]+$", default, TimeSpan.FromSeconds(1)) }).WaitForAsync();
-        await page.GetByText("No rule fits", new() { Exact = true }).WaitForAsync();
-        await page.GetByText("Body", new() { Exact = true }).ClickAsync();
-        await page.GetByRole(AriaRole.Button, new() { Name = "Try it again" }).ClickAsync();
-        await page.GetByRole(AriaRole.Button, new() { Name = "Try", Exact = true }).ClickAsync();
+        await page.GetByText("No matching rule", new() { Exact = true }).WaitForAsync();
+        await page.GetByText("Payload", new() { Exact = true }).ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Test this payload" }).ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Test", Exact = true }).ClickAsync();
         await page.GetByText("ticket INC-web-1").WaitForAsync();
         (await PageCheck.Problems(admin, "console-hook")).ShouldBeEmpty();
         await page.GotoAsync("/hooks");

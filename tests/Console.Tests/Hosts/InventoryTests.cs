@@ -18,7 +18,7 @@ public sealed class InventoryTests(ConsoleFixture fixture)
         admin.Expected = complaint => complaint.Contains("/api/v1/hosts/", StringComparison.Ordinal);
         var page = admin.Page;
         await page.GotoAsync("/hosts");
-        await page.GetByRole(AriaRole.Button, new() { Name = "Add a host" }).ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Add host" }).ClickAsync();
         await page.GetByLabel("Name", new() { Exact = true }).FillAsync("added-1");
         await page.GetByLabel("Labels (optional)").FillAsync("role=added");
         await page.GetByRole(AriaRole.Button, new() { Name = "Add", Exact = true }).ClickAsync();
@@ -77,11 +77,11 @@ public sealed class InventoryTests(ConsoleFixture fixture)
         await person.Page.GetByRole(AriaRole.Option, new() { Name = "Start Restart on every host" }).ClickAsync();
 
         await person.Page.GetByLabel("Ticket", new() { Exact = true }).FillAsync("INC-6001");
-        await person.Page.GetByText("2 hosts over SSH, without a sandbox: planned-1 (deploy@localhost), planned-2 (deploy@localhost)").WaitForAsync();
+        await person.Page.GetByText("2 hosts over SSH (no sandbox): planned-1 (deploy@localhost), planned-2 (deploy@localhost)").WaitForAsync();
         await person.Page.GotoAsync("/hosts/planned-1");
         await person.Page.GetByRole(AriaRole.Link, new() { Name = "Start Restart on every host on planned-1" }).ClickAsync();
         await person.Page.GetByLabel("Ticket", new() { Exact = true }).FillAsync("INC-6001");
-        await person.Page.GetByText("2 hosts over SSH, without a sandbox: planned-1 (deploy@localhost), planned-2 (deploy@localhost)").WaitForAsync();
+        await person.Page.GetByText("2 hosts over SSH (no sandbox): planned-1 (deploy@localhost), planned-2 (deploy@localhost)").WaitForAsync();
         person.Page.Url.ShouldContain("hosts=planned-1");
     }
 }

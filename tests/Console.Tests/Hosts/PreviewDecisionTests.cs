@@ -55,14 +55,14 @@ public sealed class PreviewDecisionTests(ConsoleFixture fixture)
         await person.Page.GotoAsync($"/executions/{run}");
 
         var asked = person.Page.GetByRole(AriaRole.Region, new() { Name = "Approval" });
-        var change = asked.GetByRole(AriaRole.Group, new() { Name = "What would change" });
+        var change = asked.GetByRole(AriaRole.Group, new() { Name = "Planned changes" });
         // One for all hosts, and one for each host's own: all that the approval binds.
         await change.GetByText("+welcome").First.WaitForAsync();
         foreach (var host in new[] { "+host-1", "+host-2", "+host-3" }) (await change.GetByText(host).CountAsync()).ShouldBe(1, host);
         (await asked.GetByText("echo welcome >/tmp/greeting").CountAsync()).ShouldBe(1);
         (await change.BoundingBoxAsync())!.Y.ShouldBeLessThan((await asked.GetByText("Prepare").First.BoundingBoxAsync())!.Y);
 
-        (await asked.GetByText("3 hosts over SSH, without a sandbox").First.InnerTextAsync()).ShouldContain("host-1 (");
+        (await asked.GetByText("3 hosts over SSH (no sandbox)").First.InnerTextAsync()).ShouldContain("host-1 (");
 
         // Made anew right before the step, at another time.
         await asked.GetByRole(AriaRole.Button, new() { Name = "Approve" }).ClickAsync();

@@ -24,14 +24,14 @@ public sealed class StepHostsTests(ConsoleFixture fixture)
             await route.FulfillAsync(new() { Response = answer, Body = view.ToJsonString() });
         });
         await page.GotoAsync($"/executions/{session}?step=2");
-        var hosts = page.GetByRole(AriaRole.Region, new() { Name = "Hosts of step 2" });
-        await hosts.GetByText("1,000 hosts: 37 succeeded, 2 failed, 961 to go").WaitForAsync();
+        var hosts = page.GetByRole(AriaRole.Region, new() { Name = "Hosts in step 2" });
+        await hosts.GetByText("1,000 hosts: 37 succeeded, 2 failed, 961 pending").WaitForAsync();
         (await hosts.Locator("[data-host]").First.GetAttributeAsync("data-host")).ShouldBe("web-38");
         (await hosts.Locator("[data-host]").CountAsync()).ShouldBeLessThan(60);
         (await PageCheck.Problems(person, "console-hosts-of-a-step")).ShouldBeEmpty();
-        await hosts.GetByLabel("Find a host of this step").FillAsync("web-1000");
+        await hosts.GetByLabel("Find a host in this step").FillAsync("web-1000");
         await hosts.GetByRole(AriaRole.Region, new() { Name = "1 host" }).WaitForAsync();
-        (await hosts.Locator("[data-host]").AllInnerTextsAsync()).ShouldHaveSingleItem().ShouldContain("To go");
+        (await hosts.Locator("[data-host]").AllInnerTextsAsync()).ShouldHaveSingleItem().ShouldContain("Pending");
     }
 
     private static JsonObject Host(int n) => new() { ["host"] = $"web-{n}", ["state"] = n <= 37 ? "succeeded" : n <= 39 ? "failed" : "pending" };

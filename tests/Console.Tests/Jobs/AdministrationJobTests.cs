@@ -19,12 +19,12 @@ public sealed class AdministrationJobTests(ConsoleFixture fixture)
         await person.Page.Keyboard.TypeAsync("its disk is full");
         await clicks.Confirm("Drain");
 
-        var back = person.Page.GetByRole(AriaRole.Button, new() { Name = "Take work again" });
+        var back = person.Page.GetByRole(AriaRole.Button, new() { Name = "Stop draining" });
         await back.WaitForAsync();
         (await clicks.Count()).ShouldBe(3);
         await back.ClickAsync();
         await person.Page.Keyboard.TypeAsync("it has room again");
-        await clicks.Confirm("Take work again");
+        await clicks.Confirm("Stop draining");
         await person.Page.GetByRole(AriaRole.Button, new() { Name = "Drain", Exact = true }).WaitForAsync();
     }
 
@@ -45,7 +45,7 @@ public sealed class AdministrationJobTests(ConsoleFixture fixture)
         await clicks.Link("Runbooks");
         await clicks.Link("New runbook");
         await person.Page.GetByLabel("Runbook source").FillAsync(Yaml.Replace("WORD", "first", StringComparison.Ordinal));
-        await clicks.Button("Store as a new version");
+        await clicks.Button("Save new version");
         await person.Page.GetByRole(AriaRole.Heading, new() { Name = "Written in the console" }).WaitForAsync();
         (await clicks.Count()).ShouldBe(3);
 
@@ -69,15 +69,16 @@ public sealed class AdministrationJobTests(ConsoleFixture fixture)
         await first.Page.GetByLabel("Ticket", new() { Exact = true }).FillAsync("INC-8001");
         await first.Page.GetByLabel("Reason", new() { Exact = true }).FillAsync("nobody else is awake");
         await clicks.Button("Request access");
-        await first.Page.GetByText("Needs a second admin").WaitForAsync();
+        await first.Page.GetByText("Waiting for a second admin").WaitForAsync();
         (await clicks.Count()).ShouldBe(3);
 
         await using var second = await fixture.SignIn("admin2");
         clicks = await Clicks.Begin(second);
-        await second.Page.GetByRole(AriaRole.Region, new() { Name = "Decide" }).GetByRole(AriaRole.Link, new() { Name = "INC-8001" }).ClickAsync();
+        await second.Page.GetByRole(AriaRole.Region, new() { Name = "Action required" })
+            .GetByRole(AriaRole.Link, new() { Name = "INC-8001" }).ClickAsync();
         await clicks.Button("Confirm");
         await clicks.Confirm("Confirm");
-        await second.Page.GetByText("In force", new() { Exact = true }).WaitForAsync();
+        await second.Page.GetByText("Active", new() { Exact = true }).WaitForAsync();
         (await clicks.Count()).ShouldBe(3);
         await Review();
     }
@@ -92,13 +93,13 @@ public sealed class AdministrationJobTests(ConsoleFixture fixture)
         await clicks.Link("Settings");
         await Switch(person, isOn: true).ClickAsync();
         await person.Page.Keyboard.TypeAsync("a simpler page for now");
-        await clicks.Confirm("Switch off");
+        await clicks.Confirm("Turn off");
         await Switch(person, isOn: false).WaitForAsync();
         (await clicks.Count()).ShouldBe(3);
 
         await Switch(person, isOn: false).ClickAsync();
         await person.Page.Keyboard.TypeAsync("back again");
-        await clicks.Confirm("Switch on");
+        await clicks.Confirm("Turn on");
         await Switch(person, isOn: true).WaitForAsync();
     }
 

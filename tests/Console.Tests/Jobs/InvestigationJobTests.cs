@@ -19,13 +19,14 @@ public sealed class InvestigationJobTests(ConsoleFixture fixture)
         await clicks.LatestRun("INC-8100");
 
         var step = person.Page.Locator(".step[data-step='2']");
-        await step.GetByText("Why allowed").WaitForAsync();
+        await step.GetByText("Allowed by", new() { Exact = true }).WaitForAsync();
         await step.GetByText("auto.confidence").WaitForAsync();
+        await step.GetByText("is a number from 0 to 1 that the runbook’s author sets").WaitForAsync();
         // The output is still that of all steps.
         await person.Output.GetByText("always the same").WaitForAsync();
         (await clicks.Count()).ShouldBe(1);
         await step.GetByRole(AriaRole.Button, new() { Expanded = true }).ClickAsync();
-        await step.GetByText("Why allowed").WaitForAsync(new() { State = WaitForSelectorState.Detached });
+        await step.GetByText("Allowed by", new() { Exact = true }).WaitForAsync(new() { State = WaitForSelectorState.Detached });
     }
 
     /// <summary>The run, the number of the line, and Copy link.</summary>
@@ -53,7 +54,7 @@ public sealed class InvestigationJobTests(ConsoleFixture fixture)
         var clicks = await Clicks.Begin(person);
 
         await clicks.LatestRun("INC-8105");
-        var file = await person.Page.RunAndWaitForDownloadAsync(() => clicks.Button("Save the evidence"));
+        var file = await person.Page.RunAndWaitForDownloadAsync(() => clicks.Button("Download evidence"));
 
         file.SuggestedFilename.ShouldMatch(@"^evidence-\d+\.zip$");
         (await clicks.Count()).ShouldBe(2);
@@ -70,11 +71,11 @@ public sealed class InvestigationJobTests(ConsoleFixture fixture)
         await clicks.LatestRun("INC-8102");
         await person.SeesState("Failed");
         await page.GetByText("no space left on /srv/now").First.WaitForAsync();
-        var slider = page.GetByRole(AriaRole.Slider, new() { Name = "Moment of the run" });
+        var slider = page.GetByRole(AriaRole.Slider, new() { Name = "Run history position" });
         var box = (await slider.BoundingBoxAsync())!;
         await page.Mouse.ClickAsync(box.X + box.Width / 2, box.Y + box.Height / 2);
 
-        await page.GetByText("The run as it was after event").WaitForAsync();
+        await page.GetByText("Viewing the run as of event").WaitForAsync();
         (await clicks.Count()).ShouldBe(2);
         await slider.PressAsync("Home");
         await person.SeesState("Queued");
@@ -95,7 +96,7 @@ public sealed class InvestigationJobTests(ConsoleFixture fixture)
         await using var watcher = await fixture.SignIn("viewer");
         var watched = await Clicks.Begin(watcher);
         await watched.LatestRun("INC-8103");
-        await watcher.SeesState("Needs approval");
+        await watcher.SeesState("Waiting for approval");
         await using var person = await fixture.SignIn("approver");
         var clicks = await Clicks.Begin(person);
 
@@ -124,7 +125,7 @@ public sealed class InvestigationJobTests(ConsoleFixture fixture)
     private static async Task Decide(Person person, string ticket, string note, string verb)
     {
         var card = person.Page.Locator(".approval-card", new() { HasText = ticket });
-        await card.GetByLabel("What did you check?").FillAsync(note);
+        await card.GetByLabel("Comment").FillAsync(note);
         await card.GetByRole(AriaRole.Button, new() { Name = verb, Exact = true }).ClickAsync();
         await card.WaitForAsync(new() { State = WaitForSelectorState.Detached });
     }

@@ -27,15 +27,15 @@ public sealed class RolloutJobTests(ConsoleFixture fixture)
         await using var person = await fixture.SignIn("operator");
         var clicks = await Clicks.Begin(person);
         await person.Page.GotoAsync($"/executions/{run}");
-        var strip = person.Page.GetByRole(AriaRole.Region, new() { Name = "Hosts of the run" });
+        var strip = person.Page.GetByRole(AriaRole.Region, new() { Name = "Hosts in this run" });
         await strip.GetByText("1 running").First.WaitForAsync();
 
-        await Say(person, "Stop after this host", "host-1 finishes. host-2 and host-3 will not begin until somebody continues.");
+        await Say(person, "Pause after this host", "host-1 will finish first. host-2 and host-3 will not start until someone resumes the run.");
         await Let(hosts, "host-1");
         await person.SeesState("Paused");
         (await clicks.Count()).ShouldBe(2);
 
-        await Say(person, "Continue", "It goes on with host-2 and host-3. Where it is done, nothing runs again.");
+        await Say(person, "Resume", "The run continues on host-2 and host-3. Hosts that have finished are not run again.");
         await Let(hosts, "host-2");
         await Let(hosts, "host-3");
         await person.SeesState("Completed");

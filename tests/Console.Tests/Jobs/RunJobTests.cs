@@ -65,7 +65,7 @@ public sealed class RunJobTests(ConsoleFixture fixture)
             .Page.GetByRole(AriaRole.Navigation, new() { Name = "By state" })
             .GetByRole(AriaRole.Link, new() { Name = "Failed" })
             .ClickAsync();
-        await person.Page.GetByLabel("When").SelectOptionAsync("today");
+        await person.Page.GetByLabel("Time range").SelectOptionAsync("today");
         await person.Page.GetByLabel("Started by").SelectOptionAsync("operator");
 
         await Link(person, "INC-7003").WaitForAsync();
@@ -82,10 +82,11 @@ public sealed class RunJobTests(ConsoleFixture fixture)
         await using var person = await fixture.SignIn("approver", width: 390, height: 844);
         var clicks = await Clicks.Begin(person);
 
-        await person.Page.GetByRole(AriaRole.Region, new() { Name = "Decide" }).GetByRole(AriaRole.Link, new() { Name = "INC-7005" }).ClickAsync();
+        await person.Page.GetByRole(AriaRole.Region, new() { Name = "Action required" })
+            .GetByRole(AriaRole.Link, new() { Name = "INC-7005" }).ClickAsync();
         var banner = person.Page.GetByRole(AriaRole.Region, new() { Name = "Approval" });
         await Assertions.Expect(banner.GetByRole(AriaRole.Button, new() { Name = "Approve" })).ToBeInViewportAsync(new() { Timeout = 30_000 });
-        await banner.GetByLabel("What did you check?").FillAsync("The dump was copied.");
+        await banner.GetByLabel("Comment").FillAsync("The dump was copied.");
         await banner.GetByRole(AriaRole.Button, new() { Name = "Approve" }).ClickAsync();
 
         await person.SeesState("Completed");
@@ -122,7 +123,7 @@ public sealed class RunJobTests(ConsoleFixture fixture)
         var clicks = await Clicks.Begin(person);
 
         await clicks.LatestRun("INC-7008");
-        await person.Page.Locator("a[title*='the last that ended well']").ClickAsync();
+        await person.Page.Locator("a[title*='the last completed run']").ClickAsync();
 
         await person.Page.GetByRole(AriaRole.Region, new() { Name = "Inputs" }).GetByText("/srv/bad").WaitForAsync();
         (await clicks.Count()).ShouldBe(2);

@@ -41,7 +41,8 @@ public sealed class AuditPageTests(ConsoleFixture fixture)
         await run.GetByText("by operator").WaitForAsync();
         await run.GetByText("intact").WaitForAsync();
         await page.Locator(".report[aria-busy=false]").WaitForAsync();
-        var download = await page.RunAndWaitForDownloadAsync(() => page.GetByRole(AriaRole.Button, new() { Name = "Signed bundles" }).ClickAsync());
+        var download = await page.RunAndWaitForDownloadAsync(
+            () => page.GetByRole(AriaRole.Button, new() { Name = "Download signed evidence" }).ClickAsync());
         await using var zip = await ZipFile.OpenReadAsync(await download.PathAsync());
         zip.Entries.ShouldContain(e => e.FullName == $"evidence-{session}.zip");
     }

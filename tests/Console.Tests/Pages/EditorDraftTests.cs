@@ -18,14 +18,14 @@ public sealed class EditorDraftTests(ConsoleFixture fixture)
         await source.FillAsync(stored + "# half done\n");
 
         await page.GetByRole(AriaRole.Link, new() { Name = "Workers", Exact = true }).ClickAsync();
-        var question = page.GetByRole(AriaRole.Dialog, new() { Name = "Leave without storing?" });
+        var question = page.GetByRole(AriaRole.Dialog, new() { Name = "Leave without saving?" });
         await question.GetByRole(AriaRole.Button, new() { Name = "Leave", Exact = true }).ClickAsync();
         await page.Locator("[data-worker]").First.WaitForAsync();
 
         await page.GotoAsync("/runbooks/rb-lines?edit=1");
-        await page.GetByRole(AriaRole.Button, new() { Name = "Discard it" }).WaitForAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Discard draft" }).WaitForAsync();
         (await source.InputValueAsync()).ShouldBe(stored + "# half done\n");
-        await page.GetByRole(AriaRole.Button, new() { Name = "Discard it" }).ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Discard draft" }).ClickAsync();
         (await source.InputValueAsync()).ShouldBe(stored);
     }
 }

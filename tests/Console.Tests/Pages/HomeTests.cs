@@ -44,8 +44,9 @@ public sealed class HomeTests(ConsoleFixture fixture)
         {
             await using var person = await fixture.SignIn("viewer");
             await person.Page.GotoAsync("/");
-            var line = person.Page.GetByRole(AriaRole.Region, new() { Name = "Stuck" }).GetByRole(AriaRole.Listitem).Filter(new() { HasText = "ops-gone" });
-            await line.GetByText("The repository cannot be followed").WaitForAsync();
+            var line = person.Page.GetByRole(AriaRole.Region, new() { Name = "Blocked" })
+                .GetByRole(AriaRole.Listitem).Filter(new() { HasText = "ops-gone" });
+            await line.GetByText("Repository sync failed").WaitForAsync();
             await line.GetByRole(AriaRole.Link).ClickAsync();
             await person.Page.GetByRole(AriaRole.Heading, new() { Name = "ops-gone" }).WaitForAsync();
         }
@@ -67,7 +68,7 @@ public sealed class HomeTests(ConsoleFixture fixture)
         var line = failed.GetByRole(AriaRole.Listitem).Filter(new() { HasText = "no space left on /srv/seen" });
         await line.GetByText("2 times").WaitForAsync();
 
-        await line.GetByRole(AriaRole.Button, new() { Name = "Seen" }).ClickAsync();
+        await line.GetByRole(AriaRole.Button, new() { Name = "Dismiss" }).ClickAsync();
 
         await line.WaitForAsync(new() { State = WaitForSelectorState.Detached });
         await person.Page.ReloadAsync();
@@ -86,7 +87,7 @@ public sealed class HomeTests(ConsoleFixture fixture)
         paused.IsSuccessStatusCode.ShouldBeTrue(await paused.Content.ReadAsStringAsync());
         await using var person = await fixture.SignIn("operator2");
         var clicks = await Clicks.Begin(person);
-        var stuck = person.Page.GetByRole(AriaRole.Region, new() { Name = "Stuck" });
+        var stuck = person.Page.GetByRole(AriaRole.Region, new() { Name = "Blocked" });
         await stuck.GetByText("until the backup has ended").WaitForAsync();
 
         await stuck.GetByRole(AriaRole.Button, new() { Name = "Resume: INC-8214" }).ClickAsync();
@@ -104,7 +105,7 @@ public sealed class HomeTests(ConsoleFixture fixture)
         await VolumeRunbook.Run(fixture, "INC-8201", "/srv", code: 3);
         await using var person = await fixture.SignIn("viewer");
         await person.Page.GotoAsync("/");
-        var days = person.Page.GetByRole(AriaRole.Slider, new() { Name = "Runs on each of the last 14 days" });
+        var days = person.Page.GetByRole(AriaRole.Slider, new() { Name = "Runs per day over the last 14 days" });
 
         await days.PressAsync("End");
         (await days.GetAttributeAsync("aria-valuetext"))!.ShouldContain("failed");

@@ -18,14 +18,14 @@ public sealed class HostileTextTests(ConsoleFixture fixture)
         foreach (var page in new[] { operators.Page, approver.Page })
             page.Dialog += (_, dialog) => throw new InvalidOperationException("a script ran: " + dialog.Message);
         var session = await operators.Start("rb-hostile", Ticket);
-        await operators.SeesState("Needs approval");
+        await operators.SeesState("Waiting for approval");
         (await operators.Page.Locator(".workspace-header .ticket").InnerTextAsync()).ShouldBe(Ticket);
 
         await approver.Page.GotoAsync("/approvals");
         var item = approver.Page.Locator("article", new() { HasText = Ticket });
         // The character that turns text around is shown as what it is, so that nobody approves another command than he reads.
         (await item.Locator(".command").InnerTextAsync()).ShouldContain("U+202Egnp.exe");
-        await item.GetByLabel("What did you check?").FillAsync("<iframe src=javascript:alert(4)>");
+        await item.GetByLabel("Comment").FillAsync("<iframe src=javascript:alert(4)>");
         await item.GetByRole(AriaRole.Button, new() { Name = "Approve" }).ClickAsync();
 
         await operators.SeesState("Completed");
@@ -39,8 +39,8 @@ public sealed class HostileTextTests(ConsoleFixture fixture)
         await using var stranger = await fixture.SignIn("other_tenant");
         stranger.Expected = complaint => complaint.Contains("404", StringComparison.Ordinal);
         await stranger.Page.GotoAsync("/");
-        await stranger.Page.GetByText("Nothing has run yet").WaitForAsync();
+        await stranger.Page.GetByText("No runs yet").WaitForAsync();
         await stranger.Page.GotoAsync($"/executions/{session}");
-        await stranger.Page.GetByText("There is no such thing here").WaitForAsync();
+        await stranger.Page.GetByText("This item does not exist or belongs to another tenant.").WaitForAsync();
     }
 }

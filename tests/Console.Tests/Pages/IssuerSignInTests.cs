@@ -25,7 +25,7 @@ public sealed class IssuerSignInTests(Chromium browser)
             || complaint.Contains("401", StringComparison.Ordinal);
         var navigation = person.Page.GetByRole(AriaRole.Navigation, new() { Name = "Main" });
         await person.Page.GotoAsync("/workers");
-        await person.Page.GetByRole(AriaRole.Link, new() { Name = "Sign in at" }).ClickAsync();
+        await person.Page.GetByRole(AriaRole.Link, new() { Name = "Sign in with" }).ClickAsync();
         await navigation.WaitForAsync();
         new Uri(person.Page.Url).AbsolutePath.ShouldBe("/workers");
 
@@ -35,13 +35,13 @@ public sealed class IssuerSignInTests(Chromium browser)
         (await navigation.GetAttributeAsync("data-first")).ShouldBe("yes");
 
         issuer.IsAway = true;
-        await person.Page.GetByText("The issuer does not answer.").WaitForAsync();
+        await person.Page.GetByText("Cannot reach the identity provider.").WaitForAsync();
         issuer.IsAway = false;
         await navigation.WaitForAsync();
 
         await person.Page.GetByRole(AriaRole.Button, new() { Name = "Sign out" }).ClickAsync();
-        await person.Page.GetByRole(AriaRole.Link, new() { Name = "Sign out there too" }).ClickAsync();
-        await person.Page.GetByRole(AriaRole.Link, new() { Name = "Sign in at" }).WaitForAsync();
+        await person.Page.GetByRole(AriaRole.Link, new() { Name = "Sign out of the identity provider" }).ClickAsync();
+        await person.Page.GetByRole(AriaRole.Link, new() { Name = "Sign in with" }).WaitForAsync();
         issuer.SignOuts.ShouldBe(1);
     }
 }

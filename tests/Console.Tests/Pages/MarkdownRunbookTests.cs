@@ -22,8 +22,8 @@ public sealed partial class MarkdownRunbookTests(ConsoleFixture fixture)
         await page.GotoAsync("/runbooks/rb-queue-page");
 
         await page.GetByRole(AriaRole.Heading, new() { Name = "Look at it" }).WaitForAsync();
-        await page.GetByRole(AriaRole.Button, new() { Name = "Step 1: runs by itself" }).WaitForAsync();
-        await page.GetByRole(AriaRole.Button, new() { Name = "Step 2: by hand" }).ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Step 1: runs automatically" }).WaitForAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Step 2: manual" }).ClickAsync();
         (await page.Locator("[data-step][aria-current]").GetAttributeAsync("data-step")).ShouldBe("2");
         (await PageCheck.Problems(admin, "console-runbook-page")).ShouldBeEmpty();
 
@@ -33,13 +33,13 @@ public sealed partial class MarkdownRunbookTests(ConsoleFixture fixture)
         var changed = Text + "\n```sh\ntouch /tmp/told\n```\n";
         await source.FillAsync(changed);
         await page.Locator("[data-step='3']").GetByText("touch /tmp/told").WaitForAsync();
-        await page.GetByRole(AriaRole.Button, new() { Name = "Step 3 in the text" }).ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Go to step 3" }).ClickAsync();
         (await source.EvaluateAsync<string>("e => e.value.slice(e.selectionStart, e.selectionEnd)")).ShouldBe("touch /tmp/told");
-        await page.GetByRole(AriaRole.Tab, new() { Name = "Read" }).ClickAsync();
+        await page.GetByRole(AriaRole.Tab, new() { Name = "Preview" }).ClickAsync();
         await page.GetByRole(AriaRole.Button, new() { Name = "Step 3:" }).WaitForAsync();
         (await PageCheck.Problems(admin, "console-page-editor")).ShouldBeEmpty();
 
-        await page.GetByRole(AriaRole.Button, new() { Name = "Store as a new version" }).ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Save new version" }).ClickAsync();
         await Assertions.Expect(page).ToHaveURLAsync(Stored());
         using var stored = JsonDocument.Parse(await http.GetStringAsync(new Uri("/api/v1/runbooks/rb-queue-page", UriKind.Relative)));
         stored.RootElement.GetProperty("version").GetInt32().ShouldBe(2);

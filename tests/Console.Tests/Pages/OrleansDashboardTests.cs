@@ -14,7 +14,7 @@ public sealed class OrleansDashboardTests(ConsoleFixture console)
         await admin.Page.GotoAsync("/settings");
 
         var dashboard = await admin.Page.Context.RunAndWaitForPageAsync(
-            () => admin.Page.GetByRole(AriaRole.Button, new() { Name = "Open the dashboard" }).ClickAsync());
+            () => admin.Page.GetByRole(AriaRole.Button, new() { Name = "Open dashboard" }).ClickAsync());
         // The new page is empty until the dashboard's address is known.
         await dashboard.GetByText("Total Activations").First.WaitForAsync();
         var problems = new List<string>();
@@ -38,6 +38,6 @@ public sealed class OrleansDashboardTests(ConsoleFixture console)
         await somebody.Page.GotoAsync("/settings");
         await somebody.Page.GetByRole(AriaRole.Heading, new() { Name = "Feature flags" }).WaitForAsync();
 
-        (await somebody.Page.GetByRole(AriaRole.Button, new() { Name = "Open the dashboard" }).CountAsync()).ShouldBe(0);
+        (await somebody.Page.GetByRole(AriaRole.Button, new() { Name = "Open dashboard" }).CountAsync()).ShouldBe(0);
     }
 }

@@ -15,7 +15,7 @@ public sealed class PolicyPageTests(ConsoleFixture fixture)
         await page.GotoAsync("/policy");
         var text = page.GetByLabel("Policy", new() { Exact = true });
         var stored = await text.InputValueAsync();
-        var propose = page.GetByRole(AriaRole.Button, new() { Name = "Propose the change" });
+        var propose = page.GetByRole(AriaRole.Button, new() { Name = "Propose change" });
         await Assertions.Expect(propose).ToBeDisabledAsync();
 
         await text.FillAsync(stored + "\nrequirements: [{id: a, when: enviroment == 'prod', deny: No}]\n");
@@ -24,20 +24,20 @@ public sealed class PolicyPageTests(ConsoleFixture fixture)
 
         // It says nothing new, so that other tests meet the same rules.
         await text.FillAsync(stored + "\n# reviewed for the auditors\n");
-        await page.GetByText("Nothing would have been different.").WaitForAsync();
+        await page.GetByText("This change would not have affected any of these runs.").WaitForAsync();
         await propose.ClickAsync();
         var dialog = page.GetByRole(AriaRole.Dialog);
         await dialog.GetByRole(AriaRole.Textbox).FillAsync("the auditors ask for it");
         await dialog.GetByRole(AriaRole.Button, new() { Name = "Propose", Exact = true }).ClickAsync();
         var waiting = page.GetByRole(AriaRole.Region, new() { Name = "Proposed changes" });
         await waiting.GetByText("by you").WaitForAsync();
-        await waiting.GetByRole(AriaRole.Button, new() { Name = "Show the changes" }).ClickAsync();
+        await waiting.GetByRole(AriaRole.Button, new() { Name = "Show changes" }).ClickAsync();
         (await waiting.GetByRole(AriaRole.Button, new() { Name = "Accept" }).CountAsync()).ShouldBe(0);
 
         await using var second = await fixture.SignIn("admin2");
         await second.Page.GotoAsync("/");
         await second.Page.GetByRole(AriaRole.Link, new() { Name = "Policy", Exact = true }).ClickAsync();
-        await second.Page.GetByRole(AriaRole.Button, new() { Name = "Show the changes" }).ClickAsync();
+        await second.Page.GetByRole(AriaRole.Button, new() { Name = "Show changes" }).ClickAsync();
         await second.Page.GetByRole(AriaRole.Region, new() { Name = "Changes", Exact = true }).GetByText("# reviewed for the auditors").WaitForAsync();
         await second.Page.GetByRole(AriaRole.Button, new() { Name = "Accept" }).ClickAsync();
         await second.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Accept" }).ClickAsync();

@@ -34,18 +34,18 @@ public sealed class RetiredRunbookTests(ConsoleFixture fixture)
         var page = person.Page;
 
         await page.GotoAsync("/schedules");
-        await page.Locator("[data-schedule=outdated]").GetByText("retired", new() { Exact = true }).WaitForAsync();
+        await page.Locator("[data-schedule=outdated]").GetByText("archived", new() { Exact = true }).WaitForAsync();
         await page.GotoAsync("/hooks");
-        await page.Locator("[data-hook=outdated]").GetByText("retired", new() { Exact = true }).WaitForAsync();
+        await page.Locator("[data-hook=outdated]").GetByText("archived", new() { Exact = true }).WaitForAsync();
         await page.GotoAsync($"/runbooks/{Id}");
-        await page.GetByText("This runbook starts nothing any more").WaitForAsync();
+        await page.GetByText("This runbook can no longer be started").WaitForAsync();
         await page.GetByText("its server is gone").WaitForAsync();
         await StartsNothing(page);
 
         await page.GotoAsync("/runbooks");
         await page.GetByRole(AriaRole.Row).Filter(new() { HasText = "rb-gated" }).WaitForAsync();
         (await page.GetByText(Id).CountAsync()).ShouldBe(0);
-        await page.GetByLabel("Retired").CheckAsync();
+        await page.GetByLabel("Archived").CheckAsync();
         await page.GetByRole(AriaRole.Row).Filter(new() { HasText = Id }).GetByText("its server is gone").WaitForAsync();
         await StartsNothing(page);
     }

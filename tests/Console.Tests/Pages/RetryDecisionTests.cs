@@ -23,7 +23,7 @@ public sealed class RetryDecisionTests(ConsoleFixture fixture)
         var clicks = await Clicks.Begin(person);
         await person.Page.GetByRole(AriaRole.Link, new() { Name = "Settings", Exact = true }).ClickAsync();
         await person.Page.GetByRole(AriaRole.Link, new() { Name = "Assurance", Exact = true }).ClickAsync();
-        await person.Page.GetByRole(AriaRole.Button, new() { Name = "Decide on retries" }).ClickAsync();
+        await person.Page.GetByRole(AriaRole.Button, new() { Name = "Acknowledge retries" }).ClickAsync();
         var dialog = person.Page.GetByRole(AriaRole.Dialog);
         var decision = dialog.GetByLabel("Decision");
         (await decision.Locator("option").AllInnerTextsAsync()).ShouldBe(["Accept", "Defer", "Escalate", "Resolve", "Dismiss"]);
@@ -31,13 +31,13 @@ public sealed class RetryDecisionTests(ConsoleFixture fixture)
         await dialog.GetByLabel("Reason").FillAsync("after the freeze");
         await dialog.GetByRole(AriaRole.Button, new() { Name = "Defer", Exact = true }).ClickAsync();
         await dialog.WaitForAsync(new() { State = WaitForSelectorState.Detached });
-        await clicks.Button("Send the record");
-        await clicks.Confirm("Deliver");
+        await clicks.Button("Send audit package");
+        await clicks.Confirm("Send");
         await dialog.WaitForAsync(new() { State = WaitForSelectorState.Detached });
         // These two send nothing, so they do not ask.
         await clicks.Button("Plan retries");
         await person.Page.GetByText("Plan recorded:").WaitForAsync();
-        await clicks.Button("Run retries");
+        await clicks.Button("Dry-run retries");
         (await clicks.Count()).ShouldBe(9);
 
         var rows = await client.GetFromJsonAsync<JsonElement>($"{Drills}?acknowledgement_state=deferred");

@@ -18,11 +18,11 @@ public sealed class RunbookPageTests(ConsoleFixture fixture)
         await page.GotoAsync("/runbooks/rb-gated");
         var steps = page.GetByRole(AriaRole.Region, new() { Name = "Steps" });
         await steps.GetByText("/bin/echo emptied /srv/db/debug.dump").WaitForAsync();
-        await steps.GetByText("Needs approval:").WaitForAsync();
+        await steps.GetByText("Requires approval:").WaitForAsync();
         await page.GetByRole(AriaRole.Link, new() { Name = "Start", Exact = true }).WaitForAsync();
 
         await page.GotoAsync("/runbooks/rb-lines?tab=runs");
-        await page.GetByRole(AriaRole.Region, new() { Name = "Last 30 days" }).GetByText("100 %").WaitForAsync();
+        await page.GetByRole(AriaRole.Region, new() { Name = "Last 30 days" }).GetByText("100%").WaitForAsync();
         await page.Locator(".plot canvas").First.WaitForAsync();
         (await page.GetByRole(AriaRole.Row).Filter(new() { HasText = "Count" }).InnerTextAsync()).ShouldNotContain("failed");
         session.ShouldBePositive();
@@ -36,7 +36,7 @@ public sealed class RunbookPageTests(ConsoleFixture fixture)
         // It does not exist yet, which the browser notes.
         admin.Expected = complaint => complaint.Contains("/api/v1/runbooks/rb-none-yet", StringComparison.Ordinal);
         await page.GotoAsync("/runbooks/rb-none-yet?edit=1");
-        await page.GetByRole(AriaRole.Button, new() { Name = "Measure, decide, act" }).ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Conditional cleanup" }).ClickAsync();
         var source = page.GetByLabel("Runbook source");
         var text = await source.InputValueAsync();
         text.ShouldContain("Count old files");
@@ -66,6 +66,6 @@ public sealed class RunbookPageTests(ConsoleFixture fixture)
         await source.FillAsync(text.Replace("\"acted\"", "\"acted otherwise\"", StringComparison.Ordinal));
 
         await page.GetByRole(AriaRole.Tabpanel).GetByText("acted otherwise").WaitForAsync();
-        await page.GetByRole(AriaRole.Tabpanel).GetByText("Needs approval", new() { Exact = true }).WaitForAsync();
+        await page.GetByRole(AriaRole.Tabpanel).GetByText("Requires approval", new() { Exact = true }).WaitForAsync();
     }
 }

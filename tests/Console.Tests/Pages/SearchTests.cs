@@ -6,8 +6,8 @@ namespace Cavra.Actors.ConsoleTests.Pages;
 public sealed class SearchTests(ConsoleFixture fixture)
 {
     [Theory]
-    [InlineData("viewer", "/executions", "Ticket, runbook, person")]
-    [InlineData("auditor", "/audit", "Any text")]
+    [InlineData("viewer", "/executions", "Ticket, runbook or user")]
+    [InlineData("auditor", "/audit", "Search all fields")]
     public async Task WhoPausesBetweenTwoWords_KeepsBoth(string role, string list, string label)
     {
         await using var person = await fixture.SignIn(role);

@@ -49,9 +49,9 @@ public sealed class SharedServerTests(Chromium browser)
         var page = person.Page;
         // An address that somebody was sent, without the slash that other links have.
         await page.GotoAsync(console.AbsoluteUri.TrimEnd('/') + "?sign_in=refused");
-        await page.GetByRole(AriaRole.Link, new() { Name = "Sign in at" }).WaitForAsync();
+        await page.GetByRole(AriaRole.Link, new() { Name = "Sign in with" }).WaitForAsync();
         await page.GotoAsync("workers");
-        await page.GetByRole(AriaRole.Link, new() { Name = "Sign in at" }).ClickAsync();
+        await page.GetByRole(AriaRole.Link, new() { Name = "Sign in with" }).ClickAsync();
         var navigation = page.GetByRole(AriaRole.Navigation, new() { Name = "Main" });
         await navigation.WaitForAsync();
         page.Url.ShouldBe(console + "workers");
@@ -68,8 +68,8 @@ public sealed class SharedServerTests(Chromium browser)
         await page.Locator(".workspace-header").WaitForAsync();
 
         await page.GetByRole(AriaRole.Button, new() { Name = "Sign out" }).ClickAsync();
-        await page.GetByRole(AriaRole.Link, new() { Name = "Sign out there too" }).ClickAsync();
-        await page.GetByRole(AriaRole.Link, new() { Name = "Sign in at" }).WaitForAsync();
+        await page.GetByRole(AriaRole.Link, new() { Name = "Sign out of the identity provider" }).ClickAsync();
+        await page.GetByRole(AriaRole.Link, new() { Name = "Sign in with" }).WaitForAsync();
         page.Url.ShouldBe(console.AbsoluteUri);
         (await page.Context.CookiesAsync()).Where(c => c.Name.StartsWith("cavra_session", StringComparison.Ordinal)).ShouldBeEmpty();
     }

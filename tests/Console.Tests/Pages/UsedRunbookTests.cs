@@ -36,11 +36,11 @@ public sealed class UsedRunbookTests(ConsoleFixture fixture)
         var steps = page.GetByRole(AriaRole.Region, new() { Name = "Steps" });
         await steps.GetByText("Morning: Greet").WaitForAsync();
         await steps.GetByText("/bin/echo hello team").WaitForAsync();
-        await page.GetByText("version 2 is newer").WaitForAsync();
-        await page.GetByRole(AriaRole.Button, new() { Name = "Take the newest steps" }).ClickAsync();
+        await page.GetByText("Version 2 is available").WaitForAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Update to latest versions" }).ClickAsync();
 
         await steps.GetByText("/bin/echo welcome team").WaitForAsync();
-        await page.GetByText("version 2 is newer").WaitForAsync(new() { State = WaitForSelectorState.Hidden });
+        await page.GetByText("Version 2 is available").WaitForAsync(new() { State = WaitForSelectorState.Hidden });
     }
 
     [Fact]

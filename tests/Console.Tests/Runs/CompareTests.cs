@@ -21,11 +21,11 @@ public sealed class CompareTests(ConsoleFixture fixture)
         await inputs.GetByText("/srv/two").WaitForAsync();
         var steps = Region(person, "Steps");
         await steps.GetByRole(AriaRole.Cell, new() { Name = "failed, exit 3" }).WaitForAsync();
-        await steps.GetByText("1 equal step").WaitForAsync();
+        await steps.GetByText("1 identical step").WaitForAsync();
         (await steps.GetByText("Look").IsVisibleAsync()).ShouldBeFalse("it is folded");
         var output = Region(person, "Output");
         await output.Locator(".added", new() { HasText = "no space left on /srv/two" }).WaitForAsync();
-        await output.GetByText("1 step printed the same.").WaitForAsync();
+        await output.GetByText("1 step had identical output.").WaitForAsync();
         (await Layout.Problems(person.Page)).ShouldBeEmpty();
     }
 
@@ -50,7 +50,7 @@ public sealed class CompareTests(ConsoleFixture fixture)
 
         await person.Page.GotoAsync($"/executions/compare?a={before}&b={after}");
 
-        var source = Region(person, "Difference of the runbook");
+        var source = Region(person, "Runbook changes");
         await source.Locator(".removed", new() { HasText = "first" }).WaitForAsync();
         await source.Locator(".added", new() { HasText = "second" }).WaitForAsync();
     }
@@ -63,7 +63,7 @@ public sealed class CompareTests(ConsoleFixture fixture)
 
         await person.Page.GotoAsync("/executions/compare?a=999999&b=999998");
 
-        await person.Page.GetByText("There is no such").First.WaitForAsync();
+        await person.Page.GetByText("Not found").First.WaitForAsync();
     }
 
     private static ILocator Region(Person person, string name) => person.Page.GetByRole(AriaRole.Region, new() { Name = name, Exact = true });

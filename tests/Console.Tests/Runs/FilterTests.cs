@@ -17,7 +17,7 @@ public sealed class FilterTests(ConsoleFixture fixture)
         await using var person = await fixture.SignIn("viewer");
         await person.Page.GotoAsync("/executions");
 
-        await person.Page.GetByLabel("Ticket, runbook, person").FillAsync("inc-710");
+        await person.Page.GetByLabel("Ticket, runbook or user").FillAsync("inc-710");
         await Sees(person, ["INC-7101", "INC-7102"], "text=inc-710");
         var runbook = person.Page.GetByRole(AriaRole.Combobox, new() { Name = "Runbook", Exact = true });
         await runbook.FillAsync("on a volume");
@@ -27,11 +27,11 @@ public sealed class FilterTests(ConsoleFixture fixture)
         await person.Page.GetByRole(AriaRole.Option, new() { Name = "Any runbook" }).ClickAsync();
         await person.Page.GetByLabel("Started by").SelectOptionAsync("operator");
         await Sees(person, ["INC-7101", "INC-7102"], "by=operator");
-        await person.Page.GetByLabel("Started through").SelectOptionAsync("schedule");
+        await person.Page.GetByLabel("Trigger").SelectOptionAsync("schedule");
         await Sees(person, [], "source=schedule");
-        await person.Page.GetByLabel("Started through").SelectOptionAsync("person");
+        await person.Page.GetByLabel("Trigger").SelectOptionAsync("person");
         await Sees(person, ["INC-7101", "INC-7102"], "source=person");
-        await person.Page.GetByLabel("When").SelectOptionAsync("yesterday");
+        await person.Page.GetByLabel("Time range").SelectOptionAsync("yesterday");
         await Sees(person, [], "when=yesterday");
     }
 
@@ -56,7 +56,7 @@ public sealed class FilterTests(ConsoleFixture fixture)
         await person.Page.GotoAsync("/executions?text=" + new string('x', 600));
 
         await person.Page.GetByText("Text must have at most 256 characters").WaitForAsync();
-        await person.Page.GetByRole(AriaRole.Region, new() { Name = "Runs over time" }).GetByText("No run could be counted.").WaitForAsync();
+        await person.Page.GetByRole(AriaRole.Region, new() { Name = "Runs over time" }).GetByText("Could not load run counts.").WaitForAsync();
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class FilterTests(ConsoleFixture fixture)
         (await person.Page.GetByLabel("Started by").InputValueAsync()).ShouldBe("operator");
         (await person.Page.GetByLabel("From").InputValueAsync()).ShouldBe(today);
         await person.Page.GetByRole(AriaRole.Link, new() { Name = "Clear filters" }).ClickAsync();
-        (await person.Page.GetByLabel("Ticket, runbook, person").InputValueAsync()).ShouldBeEmpty();
+        (await person.Page.GetByLabel("Ticket, runbook or user").InputValueAsync()).ShouldBeEmpty();
     }
 
     [Fact]
@@ -84,13 +84,13 @@ public sealed class FilterTests(ConsoleFixture fixture)
         await using var person = await fixture.SignIn("viewer");
         var page = person.Page;
         await page.GotoAsync("/executions?text=INC-7121");
-        var lane = page.GetByRole(AriaRole.Slider, new() { Name = "Choose a time" });
+        var lane = page.GetByRole(AriaRole.Slider, new() { Name = "Select a period" });
         await lane.WaitForAsync();
 
         // The days before today, in which nothing of it ran.
         await Drag(page, lane, 0, 0.8f);
         await Sees(person, [], "when=range");
-        await page.GetByRole(AriaRole.Button, new() { Name = "Show any time" }).ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Clear time range" }).ClickAsync();
         await Sees(person, ["INC-7121"], "text=INC-7121");
         page.Url.ShouldNotContain("when=");
 
@@ -107,7 +107,7 @@ public sealed class FilterTests(ConsoleFixture fixture)
         await using var person = await fixture.SignIn("viewer", width: 390, height: 844);
         var page = person.Page;
         await page.GotoAsync("/executions?text=INC-7122");
-        var lane = page.GetByRole(AriaRole.Slider, new() { Name = "Choose a time" });
+        var lane = page.GetByRole(AriaRole.Slider, new() { Name = "Select a period" });
         await lane.WaitForAsync();
         await Sees(person, ["INC-7122"], "text=INC-7122");
         var finger = await page.Context.NewCDPSessionAsync(page);
@@ -140,7 +140,7 @@ public sealed class FilterTests(ConsoleFixture fixture)
     private static async Task Sees(Person person, string[] tickets, string address)
     {
         var rows = person.Page.Locator("[data-session] .row-link");
-        if (tickets.Length == 0) await person.Page.GetByText("No run fits these filters").WaitForAsync();
+        if (tickets.Length == 0) await person.Page.GetByText("No runs match these filters").WaitForAsync();
         foreach (var ticket in tickets) await rows.GetByText(ticket, new() { Exact = true }).WaitForAsync();
         await Assertions.Expect(rows).ToHaveCountAsync(tickets.Length, new() { Timeout = (float)Person.Patience.TotalMilliseconds });
         person.Page.Url.ShouldContain(address);

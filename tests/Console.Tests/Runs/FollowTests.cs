@@ -29,7 +29,7 @@ public sealed class FollowTests(ConsoleFixture fixture)
         var id = await Samples.Start(operators, "rb-gated", "INC-7401");
         await using var person = await Open("approver");
         await person.Page.GotoAsync($"/executions/{id}");
-        await person.SeesState("Needs approval");
+        await person.SeesState("Waiting for approval");
         (await person.Page.EvaluateAsync<int>("() => window.asked")).ShouldBe(0, "nobody is asked before the click");
 
         await person.Page.GetByRole(AriaRole.Button, new() { Name = "Notify me", Exact = true }).ClickAsync();
@@ -52,13 +52,13 @@ public sealed class FollowTests(ConsoleFixture fixture)
         await person.Page.GotoAsync("/executions");
         await person.Page.GetByText("Notify me").ClickAsync();
         var first = person.Page.WaitForResponseAsync(r => r.Url.Contains("/approvals?state=open&limit=200", StringComparison.Ordinal));
-        await person.Page.GetByLabel("Approvals that I may decide").CheckAsync();
+        await person.Page.GetByLabel("When an approval is waiting for me").CheckAsync();
         await first;
 
         using var operators = fixture.Installation.Client("operator");
         await Samples.Start(operators, "rb-gated", "INC-7402");
 
-        await Told(person, "INC-7402 waits for your decision");
+        await Told(person, "INC-7402 is waiting for your approval");
     }
 
     private async Task<Person> Open(string subject)

@@ -20,12 +20,12 @@ public sealed class PaceTests(ConsoleFixture fixture)
         await person.Start("rb-undo", "INC-7503");
 
         await person.Page.GetByText("Step 2 of 2: Act").WaitForAsync();
-        await person.Page.GetByRole(AriaRole.Meter, new() { Name = "Time taken, of the usual duration" }).WaitForAsync();
+        await person.Page.GetByRole(AriaRole.Meter, new() { Name = "Elapsed time compared with the usual duration" }).WaitForAsync();
     }
 
     private async Task Approve(Person person)
     {
-        await person.SeesState("Needs approval");
+        await person.SeesState("Waiting for approval");
         var id = new Uri(person.Page.Url).AbsolutePath.Split('/')[^1];
         using var approver = fixture.Installation.Client("approver");
         using var body = new StringContent("""{"step_number":2,"approved":true}""", null, "application/json");

@@ -15,7 +15,7 @@ public sealed class SchedulePageTests(ConsoleFixture fixture)
         person.Expected = complaint => complaint.Contains("/api/v1/schedules/", StringComparison.Ordinal);
         var page = person.Page;
         await page.GotoAsync("/schedules");
-        await page.GetByRole(AriaRole.Button, new() { Name = "Add a schedule" }).ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Add schedule" }).ClickAsync();
         var dialog = page.GetByRole(AriaRole.Dialog);
         await dialog.GetByLabel("Name", new() { Exact = true }).FillAsync("counting");
         await dialog.Locator("[data-runbook=rb-lines]").ClickAsync();

@@ -27,15 +27,16 @@ public sealed class BlockedRunTests(ConsoleFixture fixture)
         await using var person = await fixture.SignIn("operator2");
         var holder = await Samples.Start(operators, "rb-one-host", "INC-8301");
         await person.Page.GotoAsync($"/executions/{holder}");
-        await person.SeesState("Needs approval");
+        await person.SeesState("Waiting for approval");
         using var paused = await operators.PostAsJsonAsync($"/api/v1/executions/{holder}/pause", new { reason = "the host is slow" });
         paused.IsSuccessStatusCode.ShouldBeTrue(await paused.Content.ReadAsStringAsync());
 
         var blocked = await Samples.Start(operators, "rb-one-host", "INC-8302");
         await person.Page.GotoAsync($"/executions/{blocked}");
 
-        await person.SeesState("Blocked");
-        await person.Page.Locator(".outcome", new() { HasText = "Waits for INC-8301, which has blocked-1 and has been paused for" }).WaitForAsync();
+        await person.SeesState("(blocked)");
+        await person.Page.Locator(".outcome", new() { HasText = "Waiting for INC-8301, which holds the lock on blocked-1 and has been paused for" })
+            .WaitForAsync();
         await person.Page.Locator(".outcome", new() { HasText = "the host is slow" }).WaitForAsync();
         await person.Page.GetByRole(AriaRole.Link, new() { Name = "Open INC-8301" }).ClickAsync();
         await person.SeesState("Paused");

@@ -20,10 +20,10 @@ public sealed class BreakGlassVoteTests(ConsoleFixture fixture)
         await both.Page.GotoAsync("/approvals");
         var card = both.Page.Locator(".approval-card", new() { HasText = Ticket });
 
-        (await card.GetByRole(AriaRole.Group, new() { Name = "Found before" }).InnerTextAsync()).ShouldContain("prepared");
+        (await card.GetByRole(AriaRole.Group, new() { Name = "Output of earlier steps" }).InnerTextAsync()).ShouldContain("prepared");
         await card.GetByRole(AriaRole.Button, new() { Name = "Approve" }).ClickAsync();
-        await card.GetByText("Say in which role you decide.").WaitForAsync();
-        await card.GetByLabel("As an administrator under break-glass").CheckAsync();
+        await card.GetByText("Select the role you are reviewing as.").WaitForAsync();
+        await card.GetByLabel("Admin with break-glass access").CheckAsync();
         await card.GetByRole(AriaRole.Button, new() { Name = "Approve" }).ClickAsync();
         await both.Page.GetByText("Approved.").WaitForAsync();
 

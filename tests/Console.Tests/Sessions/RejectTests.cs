@@ -12,14 +12,14 @@ public sealed class RejectTests(ConsoleFixture fixture)
     {
         await using var operators = await fixture.SignIn("operator2");
         var session = await operators.Start("rb-undo", "INC-2001");
-        await operators.SeesState("Needs approval");
+        await operators.SeesState("Waiting for approval");
 
         await using var telephone = await fixture.SignIn("approver2", width: 360, height: 740);
         await telephone.Page.GotoAsync($"/executions/{session}");
         var banner = telephone.Page.GetByRole(AriaRole.Region, new() { Name = "Approval" });
         await banner.GetByRole(AriaRole.Button, new() { Name = "Reject" }).ClickAsync();
-        await banner.GetByText("Say why").WaitForAsync();
-        await banner.GetByLabel("What did you check?").FillAsync("The replica is behind.");
+        await banner.GetByText("Add a comment that tells the requester why").WaitForAsync();
+        await banner.GetByLabel("Comment").FillAsync("The replica is behind.");
         await banner.GetByRole(AriaRole.Button, new() { Name = "Reject" }).ClickAsync();
         await telephone.SeesState("Paused");
         (await telephone.Page.EvaluateAsync<int>("document.documentElement.scrollWidth")).ShouldBeLessThanOrEqualTo(360);

@@ -15,8 +15,8 @@ public sealed class WatchAndApproveTests(ConsoleFixture fixture, ITestOutputHelp
         await using var operators = await first;
         await using var approver = await second;
         var session = await operators.Start("rb-gated", "INC-1042");
-        await operators.SeesState("Needs approval");
-        await operators.Page.GetByText("Only approvers decide. You can watch.").WaitForAsync();
+        await operators.SeesState("Waiting for approval");
+        await operators.Page.GetByText("You need the approver role to approve or reject.").WaitForAsync();
         await operators.Output.GetByText("largest: debug.dump, 41 GiB", new() { Exact = true }).WaitForAsync();
 
         await approver.Page.GotoAsync("/approvals");
@@ -24,7 +24,7 @@ public sealed class WatchAndApproveTests(ConsoleFixture fixture, ITestOutputHelp
         var banner = approver.Page.GetByRole(AriaRole.Region, new() { Name = "Approval" });
         (await banner.Locator(".command").First.InnerTextAsync()).ShouldBe("/bin/echo emptied /srv/db/debug.dump");
         (await banner.InnerTextAsync()).ShouldContain("host:db-1");
-        await banner.GetByLabel("What did you check?").FillAsync("The dump was copied to cold storage.");
+        await banner.GetByLabel("Comment").FillAsync("The dump was copied to cold storage.");
         // Looked for in each frame of the other page, which has the server's clock: the time is that of the way through the WebSocket, not of the
         // test.
         var seen = operators.Page.EvaluateAsync<long>("""

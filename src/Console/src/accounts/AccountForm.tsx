@@ -16,8 +16,8 @@ interface More {
   choices?: readonly (readonly [string, string])[]
 }
 
-const kinds = [['account', 'a program'], ['agent', 'an AI agent']] as const
-const roles = [['operator', 'start and steer runs'], ['viewer', 'read only']] as const
+const kinds = [['account', 'Automation (script or pipeline)'], ['agent', 'AI agent']] as const
+const roles = [['operator', 'Start and manage runs'], ['viewer', 'Read-only']] as const
 
 /** Adds an account, or changes the one that is given. What the API refuses is said at its field. */
 export function AccountForm({ account, onClose, onDone }: { account?: ServiceAccount; onClose: () => void; onDone: (account: ServiceAccount) => void }) {
@@ -37,7 +37,7 @@ export function AccountForm({ account, onClose, onDone }: { account?: ServiceAcc
   )
   return (
     <FormDialog
-      title={account ? `Change ${account.name}` : 'Add an account'}
+      title={account ? `Edit ${account.name}` : 'Add service account'}
       verb={account ? 'Save' : 'Add'}
       isReady={fields.name.trim() !== ''}
       problem={wrong.other}
@@ -45,21 +45,21 @@ export function AccountForm({ account, onClose, onDone }: { account?: ServiceAcc
       onRefused={setRefused}
       onClose={onClose}
     >
-      {!account && field('name', 'Name', 'Lower-case letters, digits, . _ -', { first: true })}
+      {!account && field('name', 'Name', 'Lowercase letters, digits, dots, underscores and hyphens', { first: true })}
       <div className="pair">
-        {field('kind', 'Used by', 'All agents can be stopped at once', { choices: kinds })}
-        {field('role', 'May', 'No account can approve', { choices: roles })}
-        {field('owner', 'Owner', `Cannot approve what it starts; ${me.subject} when empty`)}
-        {field('team', 'Team (optional)', 'Whom to ask about it')}
+        {field('kind', 'Account type', 'You can stop all AI agents with one action', { choices: kinds })}
+        {field('role', 'Permissions', 'Service accounts can never approve', { choices: roles })}
+        {field('owner', 'Owner', `The owner cannot approve this account’s runs (default: ${me.subject})`)}
+        {field('team', 'Team (optional)', 'Team to contact about this account')}
       </div>
-      {field('description', 'Description (optional)', 'What it is for')}
-      {field('runbooks', 'Runbooks', 'Ids, or beginnings such as rb-disk-*; all when empty', { lines: true })}
+      {field('description', 'Description (optional)', 'What this account is used for')}
+      {field('runbooks', 'Runbooks', 'Runbook IDs or patterns such as rb-disk-* (default: all runbooks)', { lines: true })}
       <Environments chosen={fields.environments} problem={wrong.at.environments} onChange={(chosen) => set({ environments: chosen })} />
       <div className="pair">
-        {field('starts_per_day', 'Runs in 24 hours', fields.kind === 'agent' ? '50 when empty' : 'No limit when empty')}
-        {field('starts_per_host_per_day', 'Of these on one host', 'No limit when empty')}
+        {field('starts_per_day', 'Max runs per 24 hours', fields.kind === 'agent' ? 'Default: 50' : 'Default: no limit')}
+        {field('starts_per_host_per_day', 'Max runs per host per 24 hours', 'Default: no limit')}
       </div>
-      {field('expires_at', 'Last day (optional)', 'Never ends when empty', { type: 'date' })}
+      {field('expires_at', 'Expiration date (optional)', 'Default: never expires', { type: 'date' })}
     </FormDialog>
   )
 }
@@ -76,7 +76,7 @@ function Environments({ chosen, problem, onChange }: { chosen: string[]; problem
           </label>
         ))}
       </div>
-      <span className={problem ? 'wrong' : 'hint'}>{problem ?? 'All when none is ticked'}</span>
+      <span className={problem ? 'wrong' : 'hint'}>{problem ?? 'Leave all unchecked to allow every environment'}</span>
     </fieldset>
   )
 }

@@ -29,7 +29,7 @@ export function AccountView({ name }: { name: string }) {
     <ThingPage
       name={name}
       found={found}
-      up={<Link to="/accounts">Accounts</Link>}
+      up={<Link to="/accounts">Service accounts</Link>}
       marks={(account) => (
         <>
           <Kind account={account} />
@@ -42,7 +42,7 @@ export function AccountView({ name }: { name: string }) {
         <>
           {!account.enabled && (
             <Note tone="bad" icon="paused">
-              Its tokens are refused: <UserText>{account.disabled_reason ?? ''}</UserText>
+              This account is disabled, and its tokens are rejected: <UserText>{account.disabled_reason ?? ''}</UserText>
             </Note>
           )}
           <section className="panel" aria-label="Limits">
@@ -71,12 +71,12 @@ function Actions({ account, onChange }: { account: ServiceAccount; onChange: (ac
     await navigate({ to: '/accounts' })
     queries.removeQueries({ queryKey: ['account', account.name] })
   }
-  const disable = () => confirm({ title: `Disable ${account.name}?`, effect: 'Its tokens are refused with your reason until it is enabled again. Runs that it started go on.', verb: 'Disable', danger: true, run: async (reason) => onChange(await post('/api/v1/accounts/{id}/disable', { params, body: { reason } })) })
-  const enable = () => confirm({ title: `Enable ${account.name}?`, effect: 'Its tokens are accepted again.', verb: 'Enable', needsReason: false, run: async () => onChange(await post('/api/v1/accounts/{id}/enable', { params })) })
+  const disable = () => confirm({ title: `Disable ${account.name}?`, effect: 'Requests with this account’s tokens are rejected with your reason until you enable it again. Active runs continue.', verb: 'Disable', danger: true, run: async (reason) => onChange(await post('/api/v1/accounts/{id}/disable', { params, body: { reason } })) })
+  const enable = () => confirm({ title: `Enable ${account.name}?`, effect: 'The account’s tokens will work again.', verb: 'Enable', needsReason: false, run: async () => onChange(await post('/api/v1/accounts/{id}/enable', { params })) })
   return (
     <div className="row wrap">
       <button type="button" className="button" onClick={() => setChanging(true)}>
-        Change
+        Edit
       </button>
       <button type="button" className="button" onClick={account.enabled ? disable : enable}>
         {account.enabled ? 'Disable' : 'Enable'}
@@ -84,7 +84,7 @@ function Actions({ account, onChange }: { account: ServiceAccount; onChange: (ac
       <button
         type="button"
         className="button danger"
-        onClick={() => confirm({ title: `Remove ${account.name}?`, effect: 'Its tokens end at once. Runs that it started go on, and the audit log keeps its name.', verb: 'Remove', danger: true, needsReason: false, run: drop })}
+        onClick={() => confirm({ title: `Remove ${account.name}?`, effect: 'The account’s tokens stop working immediately. Active runs continue, and its audit log entries are kept.', verb: 'Remove', danger: true, needsReason: false, run: drop })}
       >
         Remove
       </button>
@@ -108,7 +108,7 @@ function Facts({ account }: { account: ServiceAccount }) {
     <dl className="facts">
       {account.description && (
         <>
-          <dt>For</dt>
+          <dt>Description</dt>
           <dd>
             <Visible>{account.description}</Visible>
           </dd>
@@ -123,26 +123,26 @@ function Facts({ account }: { account: ServiceAccount }) {
           </span>
         )}
       </dd>
-      <dt>May</dt>
-      <dd>{account.roles.includes('operator') ? 'start and steer runs; never approve' : 'read only'}</dd>
+      <dt>Permissions</dt>
+      <dd>{account.roles.includes('operator') ? 'Start and manage runs (cannot approve)' : 'Read-only'}</dd>
       <dt>Runbooks</dt>
       <dd className={account.runbooks.length > 0 ? 'mono' : ''}>{account.runbooks.join(', ') || 'all'}</dd>
       <dt>Environments</dt>
       <dd>{account.environments.join(', ') || 'all'}</dd>
-      <dt>Starts in 24 h</dt>
+      <dt>Runs in last 24h</dt>
       <dd>
         {startsOf(account)}
-        {account.starts_per_host_per_day !== null && <span className="muted">, at most {account.starts_per_host_per_day} on one host</span>}
+        {account.starts_per_host_per_day !== null && <span className="muted">, at most {account.starts_per_host_per_day} per host</span>}
       </dd>
       <dt>Expires</dt>
       <dd>{account.expires_at?.slice(0, 10) ?? 'never'}</dd>
       <dt>Runs</dt>
       <dd>
         <Link to="/executions" search={{ by: subject }}>
-          Those that it started
+          View runs started by this account
         </Link>
       </dd>
-      <dt>Changed</dt>
+      <dt>Updated</dt>
       <dd>
         <Ago at={account.updated_at} /> by <UserText>{account.updated_by}</UserText>
       </dd>

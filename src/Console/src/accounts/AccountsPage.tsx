@@ -28,26 +28,26 @@ function List() {
   const accounts = usePages(['accounts'], (cursor, signal) => get('/api/v1/accounts', { params: { query: { limit: 100, cursor } }, signal }))
   return (
     <ListPage
-      title="Accounts"
+      title="Service accounts"
       list={accounts}
       tools={
         me.can('admin') && (
           <div className="row wrap">
             <AgentStop />
-            <Add text="Add an account" form={(close) => <AccountForm onClose={close} onDone={(account) => void navigate({ search: { name: account.name } })} />} />
+            <Add text="Add service account" form={(close) => <AccountForm onClose={close} onDone={(account) => void navigate({ search: { name: account.name } })} />} />
           </div>
         )
       }
       above={
         <>
-          <p className="muted">Programs and AI agents start runs with these. Each acts within its limits and under the same policy as people, and none can approve.</p>
+          <p className="muted">Automation and AI agents use service accounts to start runs. Each account has its own limits, follows the same policy as users, and cannot approve.</p>
           <StoppedAgents />
         </>
       }
       table={(items) => <Table kind="account" id={(a) => a.name} rows={items} columns={columns} className="rows accounts-table" />}
       empty={
-        <Empty icon="accounts" title="There are no service accounts">
-          <p>{me.can('admin') ? 'Add one for each program and agent, and give it a token.' : 'An admin can add them.'}</p>
+        <Empty icon="accounts" title="No service accounts">
+          <p>{me.can('admin') ? 'Add an account for each script, pipeline or AI agent, then create a token for it.' : 'Ask an admin to add one.'}</p>
         </Empty>
       }
     />
@@ -72,11 +72,11 @@ const columns: Column<ServiceAccount>[] = [
   { name: 'Owner', className: 'desk', cell: (a) => <UserText>{a.owner}</UserText> },
   { name: 'Runbooks', className: 'wide', look: 'mono small', cell: (a) => a.runbooks.join(', ') || all },
   { name: 'Environments', className: 'wide', cell: (a) => a.environments.join(', ') || all },
-  { name: 'Starts in 24 h', cell: startsOf },
+  { name: 'Runs (24h)', cell: startsOf },
 ]
 
 export function Kind({ account }: { account: ServiceAccount }) {
-  return account.kind === 'agent' ? <Chip tone="run">AI agent</Chip> : <Chip>program</Chip>
+  return account.kind === 'agent' ? <Chip tone="run">AI agent</Chip> : <Chip>automation</Chip>
 }
 
 /** Why it can start nothing, if it cannot. */
@@ -95,7 +95,7 @@ export function State({ account }: { account: ServiceAccount }) {
       </Chip>
     )
   return account.tokens.some((t) => isLive(t, now)) ? null : (
-    <Chip tone="wait" icon="waiting" title="Without a token it can ask for nothing">
+    <Chip tone="wait" icon="waiting" title="This account needs a token to make requests">
       no token
     </Chip>
   )

@@ -26,15 +26,15 @@ export function AgentStop() {
   if (!me.can('admin') || agents.stop?.stopped !== false) return null
   const stop = () =>
     confirm({
-      title: 'Stop all agents?',
-      effect: 'Every request of an AI agent is refused until they are resumed. Runs that they started go on, and programs are not affected.',
-      verb: 'Stop all agents',
+      title: 'Stop all AI agents?',
+      effect: 'All requests from AI agents are denied until you resume them. Active runs continue, and other service accounts are not affected.',
+      verb: 'Stop all AI agents',
       danger: true,
       run: agents.stopAll,
     })
   return (
     <button type="button" className="button danger" onClick={stop}>
-      <Icon name="paused" /> Stop all agents
+      <Icon name="paused" /> Stop all AI agents
     </button>
   )
 }
@@ -47,10 +47,10 @@ export function StoppedAgents() {
     <Note tone="bad" icon="paused">
       <div className="row wrap">
         <span className="grow">
-          <strong>All agents are stopped</strong> by <UserText>{stop.by ?? ''}</UserText> <Ago at={stop.at} />: <UserText>{stop.reason ?? ''}</UserText>
+          <strong>All AI agents were stopped</strong> by <UserText>{stop.by ?? ''}</UserText> <Ago at={stop.at} />: <UserText>{stop.reason ?? ''}</UserText>
         </span>
         {me.can('admin') && (
-          <button type="button" className="button small" onClick={() => confirm({ title: 'Resume all agents?', effect: 'Agents may start runs again, each within its limits.', verb: 'Resume', needsReason: false, run: resume })}>
+          <button type="button" className="button small" onClick={() => confirm({ title: 'Resume all AI agents?', effect: 'AI agents can start runs again, within their limits.', verb: 'Resume', needsReason: false, run: resume })}>
             Resume
           </button>
         )}

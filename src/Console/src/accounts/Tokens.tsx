@@ -23,12 +23,12 @@ export function Tokens({ account, onChange }: { account: ServiceAccount; onChang
     onChange(answer.account)
     setMade(answer)
   }
-  const create = () => confirm({ title: `Make a token for ${account.name}?`, effect: 'It is good for 90 days and shown once.', verb: 'Make a token', needsReason: false, run: () => make(post('/api/v1/accounts/{id}/tokens', { params: { path }, body: {} })) })
-  const rotate = (t: AccountToken) => confirm({ title: `Replace ${t.id}?`, effect: 'You get its successor. The old token is accepted for another hour, so that nothing stops in between.', verb: 'Replace', needsReason: false, run: () => make(post('/api/v1/accounts/{id}/tokens/{token}/rotate', { params: { path: { ...path, token: t.id } }, body: {} })) })
+  const create = () => confirm({ title: `Create a token for ${account.name}?`, effect: 'The token is valid for 90 days and is shown only once.', verb: 'Create token', needsReason: false, run: () => make(post('/api/v1/accounts/{id}/tokens', { params: { path }, body: {} })) })
+  const rotate = (t: AccountToken) => confirm({ title: `Rotate token ${t.id}?`, effect: 'You get a new token. The old token stays valid for one more hour, so you can switch without downtime.', verb: 'Rotate', needsReason: false, run: () => make(post('/api/v1/accounts/{id}/tokens/{token}/rotate', { params: { path: { ...path, token: t.id } }, body: {} })) })
   const revoke = (t: AccountToken) =>
     confirm({
-      title: `Revoke ${t.id}?`,
-      effect: 'It is refused from now on. Runs that it started go on.',
+      title: `Revoke token ${t.id}?`,
+      effect: 'The token stops working immediately. Active runs continue.',
       verb: 'Revoke',
       danger: true,
       needsReason: false,
@@ -39,24 +39,24 @@ export function Tokens({ account, onChange }: { account: ServiceAccount; onChang
       <header>
         <h2 className="grow">Tokens</h2>
         {me.can('admin') && (
-          <button type="button" className="button small" disabled={live >= 2} title={live >= 2 ? 'Two tokens are in force; revoke one of them first' : undefined} onClick={create}>
-            <Icon name="plus" size={14} /> Make a token
+          <button type="button" className="button small" disabled={live >= 2} title={live >= 2 ? 'An account can have at most two active tokens. Revoke one first.' : undefined} onClick={create}>
+            <Icon name="plus" size={14} /> Create token
           </button>
         )}
       </header>
-      {account.tokens.length === 0 && <p className="inside muted">None yet.</p>}
+      {account.tokens.length === 0 && <p className="inside muted">No tokens yet.</p>}
       <ul className="tokens">
         {account.tokens.map((t) => (
           <li key={t.id} className="row wrap" data-token={t.id}>
             <span className="mono">{t.id}</span>
             <TokenState token={t} now={now} />
             <span className="small muted grow">
-              made <Ago at={t.created_at} /> by <UserText>{t.created_by}</UserText>, used <Ago at={t.last_used_at} />
+              created <Ago at={t.created_at} /> by <UserText>{t.created_by}</UserText>, last used: <Ago at={t.last_used_at} />
             </span>
             {me.can('admin') && isLive(t, now) && (
               <span className="row">
-                <button type="button" className="button small" aria-label={`Replace ${t.id}`} disabled={live >= 2} onClick={() => rotate(t)}>
-                  Replace
+                <button type="button" className="button small" aria-label={`Rotate ${t.id}`} disabled={live >= 2} onClick={() => rotate(t)}>
+                  Rotate
                 </button>
                 <button type="button" className="button danger small" aria-label={`Revoke ${t.id}`} onClick={() => revoke(t)}>
                   Revoke
@@ -79,13 +79,13 @@ function TokenState({ token, now }: { token: AccountToken; now: number }) {
       </Chip>
     )
   const day = token.expires_at.slice(0, 10)
-  return isLive(token, now) ? <Chip tone="ok">until {day}</Chip> : <Chip>expired {day}</Chip>
+  return isLive(token, now) ? <Chip tone="ok">expires {day}</Chip> : <Chip>expired {day}</Chip>
 }
 
 function Secret({ made, onClose }: { made: NewTokenAnswer; onClose: () => void }) {
   return (
     <Dialog
-      title={`Token of ${made.account.name}`}
+      title={`New token for ${made.account.name}`}
       onClose={onClose}
       footer={
         <button type="button" className="button primary" onClick={onClose}>
@@ -94,14 +94,14 @@ function Secret({ made, onClose }: { made: NewTokenAnswer; onClose: () => void }
       }
     >
       <Note tone="wait" icon="info">
-        Copy it now: it is not shown again.
+        Copy the token now. It will not be shown again.
       </Note>
       <div className="secret">
         <code>{made.secret}</code>
-        <Copy text={made.secret} label="Copy the token" />
+        <Copy text={made.secret} label="Copy token" />
       </div>
       <p className="muted small">
-        The program sends it as <code>Authorization: Bearer</code>; the command line takes it as <code>CAVRA_TOKEN</code>.
+        Send the token in the <code>Authorization: Bearer</code> header, or set <code>CAVRA_TOKEN</code> for the CLI.
       </p>
     </Dialog>
   )

@@ -10,11 +10,12 @@ export function AgentsPage() {
   return (
     <div className="page">
       <div className="page-title">
-        <h1 className="grow">Agents</h1>
+        <h1 className="grow">AI agents</h1>
         <AgentStop />
       </div>
       <p className="muted">
-        AI agents and programs act through accounts, each within its limits, or in the name of the person who signed them in. The same policy holds as for people, and none can approve.
+        AI agents and automation act through service accounts with their own limits, or on behalf of the user who signed them in. They follow the
+        same policy as users and cannot approve.
       </p>
       <StoppedAgents />
       <Proposals />

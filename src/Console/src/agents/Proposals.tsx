@@ -22,7 +22,7 @@ export function Proposals() {
     <section className="panel" aria-label="Proposed runbooks">
       <header>
         <h2 className="grow">Proposed runbooks</h2>
-        <span className="small muted">An admin decides</span>
+        <span className="small muted">Requires review by an admin</span>
       </header>
       <ul className="proposals">
         {items.map((p) => (
@@ -47,9 +47,9 @@ function Proposal({ proposal }: { proposal: RunbookProposal }) {
     void queries.invalidateQueries({ queryKey: ['runbooks'] })
   }
   const accept = () =>
-    confirm({ title: `Accept ${proposal.runbook_id}?`, effect: 'It becomes the newest version of the runbook, as it is shown here.', verb: 'Accept', run: (notes) => decided(post('/api/v1/runbook-proposals/{id}/accept', { params, body: { notes } })) })
+    confirm({ title: `Accept ${proposal.runbook_id}?`, effect: 'The proposal is saved as the latest version of the runbook, exactly as shown here.', verb: 'Accept', run: (notes) => decided(post('/api/v1/runbook-proposals/{id}/accept', { params, body: { notes } })) })
   const decline = () =>
-    confirm({ title: `Decline ${proposal.runbook_id}?`, effect: 'Nothing is stored. Who proposed it sees your reason.', verb: 'Decline', danger: true, run: (notes) => decided(post('/api/v1/runbook-proposals/{id}/decline', { params, body: { notes } })) })
+    confirm({ title: `Reject the proposal for ${proposal.runbook_id}?`, effect: 'No changes are saved. The proposer sees your reason.', verb: 'Reject', danger: true, run: (notes) => decided(post('/api/v1/runbook-proposals/{id}/decline', { params, body: { notes } })) })
   return (
     <>
       <div className="row wrap">
@@ -65,7 +65,7 @@ function Proposal({ proposal }: { proposal: RunbookProposal }) {
           </p>
         </div>
         <button type="button" className="button small" aria-expanded={shown} onClick={() => setShown(!shown)}>
-          {shown ? 'Hide the changes' : 'Show the changes'}
+          {shown ? 'Hide changes' : 'Show changes'}
         </button>
         {me.can('admin') && shown && (
           <>
@@ -73,7 +73,7 @@ function Proposal({ proposal }: { proposal: RunbookProposal }) {
               Accept
             </button>
             <button type="button" className="button small" onClick={decline}>
-              Decline
+              Reject
             </button>
           </>
         )}

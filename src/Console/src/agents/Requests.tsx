@@ -22,13 +22,14 @@ export function Requests({ account }: { account?: string }) {
       <header>
         <h2 className="grow">Requests</h2>
         <label className="row small">
-          <input type="checkbox" checked={outcome === 'refused'} onChange={(e) => setOutcome(e.target.checked ? 'refused' : undefined)} /> only refused
+          <input type="checkbox" checked={outcome === 'refused'} onChange={(e) => setOutcome(e.target.checked ? 'refused' : undefined)} /> Denied
+          only
         </label>
       </header>
       {requests.isPending && <p className="empty">Loading…</p>}
-      {!requests.isPending && items.length === 0 && <p className="inside muted">{outcome ? 'Nothing was refused' : 'Nothing was asked for'}{requests.hasNextPage ? ' lately.' : '.'}</p>}
-      {items.length > 0 && <Table id={(r, n) => `${r.at}-${n}`} rows={items} columns={account ? columns.slice(1) : columns} className="rows requests" label="What was asked for" />}
-      <More of={requests}>Look for older ones</More>
+      {!requests.isPending && items.length === 0 && <p className="inside muted">{outcome ? 'No denied requests' : 'No requests'}{requests.hasNextPage ? ' in the recent history.' : '.'}</p>}
+      {items.length > 0 && <Table id={(r, n) => `${r.at}-${n}`} rows={items} columns={account ? columns.slice(1) : columns} className="rows requests" label="Request history" />}
+      <More of={requests}>Search older requests</More>
     </section>
   )
 }
@@ -47,7 +48,7 @@ const starts = (r: AccountCall): boolean => ['session.create', 'agent.start_run'
 
 const columns: Column<AccountCall>[] = [
   {
-    name: 'Who',
+    name: 'Requester',
     cell: (r) =>
       r.person ? (
         <>
@@ -60,7 +61,7 @@ const columns: Column<AccountCall>[] = [
       ),
   },
   {
-    name: 'Asked for',
+    name: 'Request',
     cell: (r) => (
       <>
         {r.run ? (
@@ -84,11 +85,11 @@ const columns: Column<AccountCall>[] = [
     name: 'Outcome',
     cell: (r) =>
       r.outcome === 'ok' ? (
-        r.run && starts(r) ? <Mark look={lookOf(sessionLooks, r.run.state)} /> : 'done'
+        r.run && starts(r) ? <Mark look={lookOf(sessionLooks, r.run.state)} /> : 'succeeded'
       ) : (
         <>
           <Chip tone="bad" icon="failed">
-            refused: {plain(r.outcome)}
+            denied: {plain(r.outcome)}
           </Chip>
           {r.detail && (
             <div className="small">
@@ -98,5 +99,5 @@ const columns: Column<AccountCall>[] = [
         </>
       ),
   },
-  { name: 'When', className: 'number desk', cell: (r) => <Ago at={r.at} /> },
+  { name: 'Time', className: 'number desk', cell: (r) => <Ago at={r.at} /> },
 ]

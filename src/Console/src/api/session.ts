@@ -152,11 +152,11 @@ export async function signIn(as: { token: string } | { subject: string }): Promi
   try {
     const answer = await fetch(at('/auth/session'), { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(as) })
     const body: unknown = await answer.json()
-    if (!answer.ok) return (body as { detail?: string }).detail ?? 'That did not work.'
+    if (!answer.ok) return (body as { detail?: string }).detail ?? 'Sign-in failed. Try again.'
     applyAnswer(body as Answer)
     return null
   } catch {
-    return 'The API does not answer.'
+    return 'Cannot reach the server.'
   }
 }
 

@@ -11,6 +11,7 @@ import { People } from '../workspace/People'
 import { UserText } from '../workspace/UserText'
 import { Asked } from './Asked'
 import { AskedBy } from './AskedBy'
+import { ConfidenceHint } from './ConfidenceHint'
 import { Decide } from './Decide'
 import { Findings } from './Findings'
 import { quorumProgress, quorumText } from './quorum'
@@ -47,7 +48,7 @@ export function ApprovalCard({ item, open, glass }: Props) {
         <Environment name={item.environment} />
         {item.blast_radius !== 'low' && <Chip tone={item.blast_radius === 'high' ? 'bad' : 'wait'}>{item.blast_radius} blast radius</Chip>}
         {open && item.expires_at ? (
-          <span className={`row ${item.seconds_left < 120 ? 'tone-bad' : 'tone-wait'}`} title="Time left to decide">
+          <span className={`row ${item.seconds_left < 120 ? 'tone-bad' : 'tone-wait'}`} title="Time left to approve or reject">
             <Icon name="clock" size={14} />
             <strong>
               <Countdown to={item.expires_at} />
@@ -87,11 +88,11 @@ export function UnderGlass({ glass, eligible }: { glass: BreakGlass; eligible: b
   return (
     <Note tone="bad" icon="glass">
       <strong>
-        Break-glass is in force for this ticket, <Countdown to={glass.expires_at} /> left.
+        Break-glass access is active for this ticket (<Countdown to={glass.expires_at} /> left).
       </strong>{' '}
       {standsIn
-        ? 'You decide in place of the approvers. Your vote is marked and reviewed afterwards.'
-        : 'Administrators may decide in place of the approvers.'}
+        ? 'You are reviewing in place of the approvers. Your vote is flagged and audited afterward.'
+        : 'Admins can approve or reject in place of the approvers.'}
       <p className="muted">
         <UserText>{glass.requested_by}</UserText>
         {glass.confirmed_by && <> and <UserText>{glass.confirmed_by}</UserText></>}: <UserText>{glass.reason}</UserText>
@@ -111,16 +112,17 @@ function Rules({ item, open }: { item: ApprovalItem; open: boolean }) {
             {item.rules.map((r) => (
               <div key={r.id + r.reason}>{r.reason}</div>
             ))}
+            <ConfidenceHint rules={item.rules} />
           </dd>
         </>
       )}
-      <dt>Needs</dt>
+      <dt>Requires</dt>
       <dd>
         {quorumText(item.quorum)} <span className="muted">({quorumProgress(item.quorum, item.votes)})</span>
         {open && item.may_decide.length > 0 && <span className="muted">: <People names={item.may_decide} /></span>}
       </dd>
       <dt>Digest</dt>
-      <dd className="mono" title={`${item.digest}: if the command, its targets or its rollback change, this approval is void.`}>
+      <dd className="mono" title={`${item.digest}. This approval becomes invalid if the command, its targets or its rollback change.`}>
         {short(item.digest)}
       </dd>
     </dl>

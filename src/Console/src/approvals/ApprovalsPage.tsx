@@ -23,28 +23,28 @@ export function ApprovalsPage() {
     <div className="page narrow-page">
       <div className="page-title">
         <h1>Approvals</h1>
-        <div className="row" role="group" aria-label="Which">
+        <div className="row" role="group" aria-label="Approval status">
           <button type="button" className="button small" aria-pressed={!decided} onClick={() => void navigate({ search: {} })}>
-            Open
+            Pending
           </button>
           <button type="button" className="button small" aria-pressed={decided} onClick={() => void navigate({ search: { show: 'decided' } })}>
-            Decided
+            Reviewed
           </button>
         </div>
       </div>
       {approvals.isPending && <p className="muted">Loading…</p>}
       {!approvals.isPending && items.length === 0 && (
         <div className="panel">
-          <Empty icon="completed" title={decided ? 'Nothing has been decided yet' : 'No pending approvals'}>
-            {!decided && <p>Steps that need a person’s approval appear here with the time left. The page refreshes itself.</p>}
+          <Empty icon="completed" title={decided ? 'No reviewed approvals yet' : 'No pending approvals'}>
+            {!decided && <p>Steps that require approval appear here, with the time left to review them. This page updates automatically.</p>}
           </Empty>
         </div>
       )}
-      {mine.length > 0 && <h2>{count(mine.length, 'decision')} for you</h2>}
+      {mine.length > 0 && <h2>{count(mine.length, 'approval')} waiting for you</h2>}
       {mine.map((i) => (
         <ApprovalCard key={i.approval_id} item={i} open glass={glassFor(glass, i.ticket_id)} />
       ))}
-      {mine.length > 0 && others.length > 0 && <h2>For others</h2>}
+      {mine.length > 0 && others.length > 0 && <h2>Waiting for other approvers</h2>}
       {others.map((i) => (
         <ApprovalCard key={i.approval_id} item={i} open={!decided} glass={decided ? undefined : glassFor(glass, i.ticket_id)} />
       ))}

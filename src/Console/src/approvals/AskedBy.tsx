@@ -12,7 +12,7 @@ const sources: Record<SessionSource, { word: string; icon: IconName }> = {
   account: { word: 'Service account', icon: 'accounts' },
   agent: { word: 'AI agent', icon: 'accounts' },
   schedule: { word: 'Schedule', icon: 'schedules' },
-  hook: { word: 'Hook', icon: 'hooks' },
+  hook: { word: 'Webhook', icon: 'hooks' },
 }
 
 /** Who or what wants this to run, and why, in their own words. */
@@ -29,9 +29,9 @@ export function AskedBy({ item }: { item: ApprovalItem }) {
             <UserText>{item.origin?.name ?? item.requested_by}</UserText>
           </bdi>
         </strong>
-        {owner && <span className="muted"> of <UserText>{owner}</UserText></span>}{' '}
+        {owner && <span className="muted"> for <UserText>{owner}</UserText></span>}{' '}
         <span className="muted">
-          asked <Ago at={item.requested_at} />
+          requested approval <Ago at={item.requested_at} />
         </span>
         {item.requester_problem && (
           <Note tone="bad" icon="failed">

@@ -38,7 +38,7 @@ export function AskedSteps({ item, isNamed = true }: AskedProps) {
       <div className="row">
         <span className="grow muted">{count(steps.length, 'step')}</span>
         <button type="button" className="button small" aria-pressed={all} onClick={() => setAll(!all)}>
-          Show all in full
+          Expand all
         </button>
       </div>
       <ol className="asked-steps many">
@@ -106,7 +106,7 @@ function Body({ item, step }: { item: ApprovalItem; step: AskedStep }) {
         <dl className="facts">
           {!about.fields?.some((f) => f.name === 'ask') && (
             <>
-              <dt>Where</dt>
+              <dt>Runs on</dt>
               <dd>
                 <Where place={about} all={() => <AllHosts item={item} step={step.number} />} />
               </dd>
@@ -132,14 +132,14 @@ function Body({ item, step }: { item: ApprovalItem; step: AskedStep }) {
 
 function AllHosts({ item, step }: { item: ApprovalItem; step: number }) {
   const hosts = useApprovalHosts(item.session_id, item.approval_id, step)
-  if (hosts.error) return <span className="tone-bad">The names could not be read: {hosts.error.message}</span>
+  if (hosts.error) return <span className="tone-bad">Could not load the host names: {hosts.error.message}</span>
   return <>{hosts.data ? hostTexts(hosts.data).join(', ') : 'Loading…'}</>
 }
 
 function Reach({ about }: { about: NonNullable<AskedStep['about']> }) {
   const reach = [
     ...otherTargets(about.targets, about.hosts ?? []),
-    ...about.writable.map((path) => `writes ${path}`),
+    ...about.writable.map((path) => `writes to ${path}`),
     ...about.network.map((address) => `connects to ${address}`),
     ...about.credentials.map((name) => `uses ${name}`),
     ...fileTexts(about.files),
@@ -147,7 +147,7 @@ function Reach({ about }: { about: NonNullable<AskedStep['about']> }) {
   if (reach.length === 0) return null
   return (
     <>
-      <dt>Reaches</dt>
+      <dt>Access</dt>
       <dd className="mono">
         <Visible>{[...new Set(reach)].join(' · ')}</Visible>
       </dd>

@@ -39,12 +39,12 @@ export function Decide({ session, step, approval, digest, obstacle, ticket, name
     )
   const vote = async (approved: boolean) => {
     if (!approved && notes.trim() === '') {
-      setProblem('Say why, so that whoever asked can go on from it.')
+      setProblem('Add a comment that tells the requester why you are rejecting this step.')
       box.current?.focus()
       return
     }
     if (asks && !role) {
-      setProblem('Say in which role you decide.')
+      setProblem('Select the role you are reviewing as.')
       return
     }
     setBusy(true)
@@ -61,14 +61,14 @@ export function Decide({ session, step, approval, digest, obstacle, ticket, name
   return (
     <div className="stack tight decide">
       <div className="field">
-        <label htmlFor={id}>What did you check?</label>
+        <label htmlFor={id}>Comment</label>
         <textarea
           id={id}
           ref={box}
           className="input"
           rows={2}
           maxLength={2000}
-          placeholder="Kept with the decision; needed to reject"
+          placeholder="What did you check? Required if you reject."
           value={notes}
           onChange={(e) => setNotes(e.target.value)}
           aria-invalid={problem !== null}

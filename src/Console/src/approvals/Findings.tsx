@@ -10,8 +10,8 @@ export function Findings({ item }: { item: ApprovalItem }) {
   const steps = (item.findings?.steps ?? []).filter((s) => !s.is_preview)
   if (steps.length === 0) return null
   return (
-    <div className="findings" role="group" aria-label="Found before">
-      <p className="small muted">Found before: output of earlier steps. The approval does not cover it.</p>
+    <div className="findings" role="group" aria-label="Output of earlier steps">
+      <p className="small muted">Output of earlier steps, for context. It is not part of this approval.</p>
       {steps.map((s) => (
         <div key={s.step_number} className="stack tight">
           <p className="small">
@@ -27,7 +27,7 @@ export function Findings({ item }: { item: ApprovalItem }) {
             </span>
           </p>
           {s.output && (
-            <pre className="found" dir="auto" tabIndex={0} aria-label={`${s.has_more ? 'End of the' : 'The'} output of step ${s.step_number}`}>
+            <pre className="found" dir="auto" tabIndex={0} aria-label={`${s.has_more ? 'End of the output' : 'Output'} of step ${s.step_number}`}>
               <Visible>{s.output}</Visible>
             </pre>
           )}
@@ -42,15 +42,18 @@ export function Differences({ item }: { item: ApprovalItem }) {
   const previews = (item.findings?.steps ?? []).filter((s) => s.is_preview).toReversed()
   if (previews.length === 0) return null
   return (
-    <div className="findings" role="group" aria-label="What would change">
+    <div className="findings" role="group" aria-label="Planned changes">
       <p className="small muted">
-        What would change, as of <Ago at={previews[0]!.ended_at} />. You approve this: a host where something else would happen by then is left alone.
+        Planned changes, previewed <Ago at={previews[0]!.ended_at} />. You approve only these changes. If a host would get different changes when
+        the step runs, that host is left unchanged.
       </p>
       {previews.map((s) => (
         <Difference key={s.step_number} step={s} isNamed={previews.length > 1} />
       ))}
       {item.findings?.has_more_previews && (
-        <p className="small tone-wait">More would change than stands here, and you approve that too. The output of the steps before has all of it.</p>
+        <p className="small tone-wait">
+          Your approval also covers more changes that are not shown here. See the output of the earlier steps for the full list.
+        </p>
       )}
     </div>
   )
@@ -66,8 +69,8 @@ function Difference({ step, isNamed }: { step: Finding; isNamed: boolean }) {
           </strong>
         </p>
       )}
-      {step.has_more && <p className="small tone-wait">Only the first part is shown; the output of step {step.step_number} has the rest.</p>}
-      <pre className="difference" dir="auto" tabIndex={0} aria-label="What would change">
+      {step.has_more && <p className="small tone-wait">This preview is truncated. See the output of step {step.step_number} for the rest.</p>}
+      <pre className="difference" dir="auto" tabIndex={0} aria-label="Planned changes">
         {step.output.split('\n').map((line, at) => (
           <span key={at} className={toneOf(line)}>
             <Visible>{line}</Visible>

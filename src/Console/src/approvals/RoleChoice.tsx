@@ -16,14 +16,14 @@ export function useRole(ticket: string) {
 }
 
 const roles: { role: VoteRole; text: string }[] = [
-  { role: 'approver', text: 'As an approver: one voice of those needed' },
-  { role: 'admin', text: 'As an administrator under break-glass: alone, marked and reviewed afterwards' },
+  { role: 'approver', text: 'Approver: counts as one of the required approvals' },
+  { role: 'admin', text: 'Admin with break-glass access: replaces all required approvals and is audited afterward' },
 ]
 
 export function RoleChoice({ role, choose }: { role: VoteRole | null; choose: (role: VoteRole) => void }) {
   return (
     <fieldset className="role-choice">
-      <legend>In which role do you decide?</legend>
+      <legend>Review as</legend>
       {roles.map((r) => (
         <label key={r.role} className="row">
           <input type="radio" checked={role === r.role} onChange={() => choose(r.role)} />

@@ -7,7 +7,7 @@ it('says a quorum in words', () => {
 })
 
 it('counts the voices that a quorum needs in all its parts', () => {
-  expect(quorumProgress('2 of approver', [{ by: 'a', approved: true }])).toBe('1 of 2 given')
-  expect(quorumProgress('1 of sre and 1 of dba', [])).toBe('0 of 2 given')
-  expect(quorumProgress('1 of sre', [{ by: 'a', approved: false }])).toBe('0 of 1 given')
+  expect(quorumProgress('2 of approver', [{ by: 'a', approved: true }])).toBe('1 of 2 approved')
+  expect(quorumProgress('1 of sre and 1 of dba', [])).toBe('0 of 2 approved')
+  expect(quorumProgress('1 of sre', [{ by: 'a', approved: false }])).toBe('0 of 1 approved')
 })

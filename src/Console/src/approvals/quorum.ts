@@ -7,7 +7,7 @@ interface Counted {
 export function quorumProgress(quorum: string, votes: readonly Counted[]): string {
   const needed = [...quorum.matchAll(/(\d+)\s+of\b/g)].reduce((sum, part) => sum + Number(part[1]), 0)
   const given = votes.filter((v) => v.approved).length
-  return needed > 0 ? `${given} of ${needed} given` : `${given} given`
+  return needed > 0 ? `${given} of ${needed} approved` : `${given} approved`
 }
 
 /** `1 of approver` in words: `1 approver`; of a group: `1 from sre`. */
@@ -15,12 +15,12 @@ export const quorumText = (quorum: string): string =>
   quorum.replace(/(\d+) of (on-call\([\w.-]+\)|[\w-]+)/g, (_, n: string, who: string) => (who === 'approver' ? `${n} approver${n === '1' ? '' : 's'}` : `${n} from ${who}`))
 
 const obstacles: Record<string, string> = {
-  already_decided: 'It has been decided.',
-  approval_expired: 'It has expired; others were asked.',
-  forbidden: 'Only approvers decide. You can watch.',
-  self_approval: 'You started this run or gave an answer that this step depends on, so somebody else has to decide.',
-  already_voted: 'You have voted. More voices are needed.',
-  not_eligible: 'Your groups do not count for this quorum.',
+  already_decided: 'This request has already been reviewed.',
+  approval_expired: 'This request expired and was escalated to other approvers.',
+  forbidden: 'You need the approver role to approve or reject.',
+  self_approval: 'Another approver must review this step, because you started the run or gave an answer that the step depends on.',
+  already_voted: 'You have already voted. Waiting for more approvals.',
+  not_eligible: 'You are not in a group that can approve this request.',
 }
 
 /** Why the person may not decide, in words. */

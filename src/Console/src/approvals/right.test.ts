@@ -8,7 +8,7 @@ it('says by which right somebody decided when that was not the usual quorum', ()
 })
 
 it('says that nobody was asked about a change that somebody made alone', () => {
-  expect(nobodyAsked({ break_glass: 'em-42' })).toBe('nobody was asked: emergency change em-42')
+  expect(nobodyAsked({ break_glass: 'em-42' })).toBe('approval bypassed: emergency change em-42')
   expect(nobodyAsked({ break_glass: 'bg-7' })).toBeUndefined()
   expect(nobodyAsked({})).toBeUndefined()
 })

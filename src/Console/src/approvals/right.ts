@@ -9,4 +9,4 @@ export function voteRight(quorum: string, vote: { break_glass?: string | null | 
 
 /** What is said where nobody was asked, because the requester changed something alone; undefined for any other run. */
 export const nobodyAsked = ({ break_glass: id }: { break_glass?: string | null | undefined }): string | undefined =>
-  id?.startsWith('em-') ? `nobody was asked: emergency change ${id}` : undefined
+  id?.startsWith('em-') ? `approval bypassed: emergency change ${id}` : undefined

@@ -7,7 +7,7 @@ import './assurance.css'
 const route = getRouteApi('/assurance')
 const parts = [
   { id: 'drills', label: 'Rollback drills' },
-  { id: 'handoff', label: 'Handoff to workers' },
+  { id: 'handoff', label: 'Worker handoff' },
 ] as const
 
 /** The evidence console: what proves that alerts about failed deliveries were sent, seen and dealt with. */
@@ -20,9 +20,9 @@ export function AssurancePage() {
       <div className="page-title">
         <h1>Assurance</h1>
       </div>
-      <p className="muted">Shows that your teams practise rollbacks: who was told of a drill, who answered, and what could not be delivered yet.</p>
+      <p className="muted">Evidence that your teams practice rollbacks: drill notifications, acknowledgements and failed deliveries.</p>
       <div className="panel">
-        <Tabs tabs={parts} value={part} onChange={(id) => void navigate({ search: { part: id === 'drills' ? undefined : id }, replace: true })} label="Part" />
+        <Tabs tabs={parts} value={part} onChange={(id) => void navigate({ search: { part: id === 'drills' ? undefined : id }, replace: true })} label="Assurance sections" />
         <div className="inside" id="tab-panel" role="tabpanel" aria-labelledby={`tab-${part}`}>
           {part === 'drills' ? <DrillNotifications /> : <Handoff />}
         </div>

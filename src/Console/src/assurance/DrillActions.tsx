@@ -13,7 +13,7 @@ export const begin = (actions: readonly Action[], name: ActionName): void => {
 
 export function DrillActions({ actions }: { actions: readonly Action[] }) {
   const me = useMe()
-  if (!me.can('operator')) return <p className="muted small">Operators acknowledge, deliver and retry; you can read.</p>
+  if (!me.can('operator')) return <p className="muted small">You need the operator role to acknowledge, send or retry notifications.</p>
   // A tooltip alone is not there for keys and fingers.
   const reasons = [...new Set(actions.flatMap((a) => a.missing || []))]
   return (

@@ -33,7 +33,7 @@ export function DrillNotifications() {
   })
   const health = useQuery({ queryKey: ['drills', 'health'], queryFn: () => byExample<Health>(get(`${audit}/worker-health`)) })
   const actions = useActions(health.data)
-  if (rows.error instanceof Problem && rows.error.status === 404) return <Empty icon="assurance" title="This installation has no rollback drill evidence" />
+  if (rows.error instanceof Problem && rows.error.status === 404) return <Empty icon="assurance" title="Rollback drill evidence is not available on this instance" />
   const page = rows.data
   const isFiltered = Object.values(filter).some((v) => v !== undefined)
   // Where no drill ever was, nothing was missed.
@@ -46,14 +46,14 @@ export function DrillNotifications() {
       {rows.error && !page && <Note tone="bad" icon="failed">{rows.error.message}</Note>}
       {page && page.items.length === 0 &&
         (isFiltered ? (
-          <Empty icon="assurance" title="No evidence fits these filters">
+          <Empty icon="assurance" title="No evidence matches these filters">
             <Link to="/assurance" className="button">
-              Show all
+              Clear filters
             </Link>
           </Empty>
         ) : (
-          <Empty icon="assurance" title="No drill has been recorded yet">
-            <p>Notifications of rollback drills, their acknowledgements and what the audit worker did about them stand here, the newest first.</p>
+          <Empty icon="assurance" title="No drills recorded yet">
+            <p>Rollback drill notifications, acknowledgements and audit worker activity appear here, newest first.</p>
           </Empty>
         ))}
       {page && page.items.length > 0 && <Rows rows={page.items} />}
@@ -83,7 +83,7 @@ const choices: Record<'state' | 'source' | 'success' | 'level', { label: string;
     label: 'Connector source',
     values: {
       go_backend_rollback_drill_notification: 'drill notification',
-      go_backend_rollback_drill_acknowledgement_audit: 'ack audit',
+      go_backend_rollback_drill_acknowledgement_audit: 'acknowledgement audit',
       go_backend_rollback_drill_acknowledgement_audit_worker_health_alert: 'worker health alert',
     },
   },
@@ -99,9 +99,9 @@ function Filters({ onChange }: { onChange: () => void }) {
     void navigate({ search: (s) => ({ ...s, ...change }), replace: true })
   }
   return (
-    <div className="row wrap" role="search" aria-label="Filter the evidence">
-      <select className="input narrow" aria-label="Kind" value={search.kind ?? ''} onChange={(e) => set({ kind: e.target.value || undefined })}>
-        <option value="">All kinds</option>
+    <div className="row wrap" role="search" aria-label="Filter evidence">
+      <select className="input narrow" aria-label="Type" value={search.kind ?? ''} onChange={(e) => set({ kind: e.target.value || undefined })}>
+        <option value="">All types</option>
         {Object.entries(kinds).map(([id, name]) => (
           <option key={id} value={id}>
             {name}
@@ -129,10 +129,10 @@ function Rows({ rows }: { rows: EvidenceRow[] }) {
   const [open, setOpen] = useState<string>()
   const idOf = (row: EvidenceRow) => `${row.session_id}-${rows.indexOf(row)}`
   const columns: Column<EvidenceRow>[] = [
-    { name: 'When', cell: (r) => <Ago at={r.created_at} /> },
-    { name: 'Kind', className: 'kind', cell: (r) => kinds[r.metadata_kind] ?? r.metadata_kind },
+    { name: 'Time', cell: (r) => <Ago at={r.created_at} /> },
+    { name: 'Type', className: 'kind', cell: (r) => kinds[r.metadata_kind] ?? r.metadata_kind },
     {
-      name: 'What',
+      name: 'Details',
       look: 'muted',
       cell: (r) => (
         <>
@@ -143,7 +143,7 @@ function Rows({ rows }: { rows: EvidenceRow[] }) {
     },
     { name: 'State', cell: (r) => <State row={r} /> },
     {
-      name: 'Id',
+      name: 'ID',
       cell: (r) => (
         <button type="button" className="link mono small evidence-id" aria-expanded={open === idOf(r)} onClick={() => setOpen(open === idOf(r) ? undefined : idOf(r))}>
           {r.session_id}

@@ -37,7 +37,7 @@ export function Handoff() {
     <div className="stack handoff">
       {!live && (
         <Note tone="wait" icon="info">
-          <strong>Synthetic preview.</strong> The API does not answer at {path}; this is an example and describes no real tenant.
+          <strong>Synthetic preview.</strong> The endpoint {path} is unavailable, so this page shows sample data instead of a real tenant.
         </Note>
       )}
       <div className="cards">
@@ -59,7 +59,7 @@ export function Handoff() {
       <Note icon="info">
         <strong>{response.message}</strong>
         <p>{sentence(summary.boundary)}.</p>
-        <p className="muted">Scheduler, worker runtime, connectors, retries, evidence sink, billing, support and customer success belong to the private service.</p>
+        <p className="muted">The private service is responsible for the scheduler, worker runtime, connectors, retries, evidence sink, billing, support and customer success.</p>
       </Note>
       <div className="two">
         <Json title="Request" value={asked} />

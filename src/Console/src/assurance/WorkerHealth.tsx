@@ -15,11 +15,11 @@ export const levels: Record<string, StateLook> = {
 
 // What mends each alert, here and now.
 const remedies: Record<string, { verb: string; action: ActionName }> = {
-  missed_worker_run: { verb: 'Run the worker', action: 'Run retries' },
-  failed_worker_run: { verb: 'Run the worker', action: 'Run retries' },
-  disabled_schedule: { verb: 'Run the worker', action: 'Run retries' },
-  stale_retry_plan: { verb: 'Make a plan', action: 'Plan retries' },
-  retryable_deliveries: { verb: 'Decide about the retries', action: 'Decide on retries' },
+  missed_worker_run: { verb: 'Dry-run the worker', action: 'Dry-run retries' },
+  failed_worker_run: { verb: 'Dry-run the worker', action: 'Dry-run retries' },
+  disabled_schedule: { verb: 'Dry-run the worker', action: 'Dry-run retries' },
+  stale_retry_plan: { verb: 'Create retry plan', action: 'Plan retries' },
+  retryable_deliveries: { verb: 'Review retries', action: 'Acknowledge retries' },
 }
 
 /** The retry worker's health: each alert with the API's advice and a way to follow it. */
@@ -27,13 +27,13 @@ export function WorkerHealth({ health, actions }: { health: Health; actions: rea
   const look = lookOf(levels, health.alert_level)
   return (
     <Note tone={look.tone} icon={look.icon}>
-      <strong>Retries of notifications: {look.word.toLowerCase()}.</strong>{' '}
+      <strong>Notification retry worker: {look.word.toLowerCase()}.</strong>{' '}
       {health.latest_run_at ? (
         <>
           Last run <Ago at={health.latest_run_at} />.
         </>
       ) : (
-        'No run is recorded.'
+        'The worker has not run yet.'
       )}
       <ul className="alerts">
         {health.alerts.map((a, n) => (

@@ -16,12 +16,12 @@ const route = getRouteApi('/assurance')
 export type ActionName =
   | 'Acknowledge all'
   | 'Escalate'
-  | 'Save the record'
-  | 'Send the record'
+  | 'Download audit package'
+  | 'Send audit package'
   | 'Plan retries'
-  | 'Run retries'
-  | 'Send an alert'
-  | 'Decide on retries'
+  | 'Dry-run retries'
+  | 'Send worker alert'
+  | 'Acknowledge retries'
 
 export interface Action {
   name: ActionName
@@ -60,14 +60,14 @@ export function useActions(health: Health | undefined): Action[] {
   }
   // A connector that could not be reached is an answer, not an error: it is recorded, and retried later.
   const sayDelivered = (answer: Answer, done: string) =>
-    answer['success'] === false ? say('wait', `${done}, but not every connector took it. It is retried later.`) : say('ok', `${done}.`)
+    answer['success'] === false ? say('wait', `${done}, but some deliveries failed. They will be retried later.`) : say('ok', `${done}.`)
 
   const by = { generated_by: me.subject }
   const filters = { schedule_id: search.schedule, provider: search.provider }
   const routes = openRoutes(plans, acks)
   const [plan, retries] = latestRetries(retryPlans)
   const undecided = withoutRetry(retryPlans, health?.connector_delivery_failure_count ?? 0, Date.now())
-  const none = routes.length === 0 && 'Every notified route is acknowledged'
+  const none = routes.length === 0 && 'All notifications are already acknowledged'
   const acknowledge = (state: string, done: string) => async (notes: string) => {
     const body = { routes: routes.slice(0, 100).map((r) => ({ ...r, notes })), acknowledged_by: me.subject, acknowledgement_state: state }
     await post(`${base}/acknowledgements/bulk`, { body })
@@ -81,7 +81,7 @@ export function useActions(health: Health | undefined): Action[] {
       missing: none,
       ask: {
         verb: 'Acknowledge',
-        effect: <Routes routes={routes} says="are acknowledged in your name" />,
+        effect: <Routes routes={routes} says="will be acknowledged in your name" />,
         run: acknowledge('acknowledged', 'Acknowledged'),
       },
     },
@@ -89,30 +89,30 @@ export function useActions(health: Health | undefined): Action[] {
       name: 'Escalate',
       icon: 'up',
       missing: none,
-      ask: { verb: 'Escalate', effect: <Routes routes={routes} says="are marked as escalated" />, run: acknowledge('escalated', 'Escalated') },
+      ask: { verb: 'Escalate', effect: <Routes routes={routes} says="will be marked as escalated" />, run: acknowledge('escalated', 'Escalated') },
     },
     {
-      name: 'Save the record',
+      name: 'Download audit package',
       icon: 'download',
       isHarmless: true,
       ask: {
         verb: 'Export',
         needsReason: false,
-        effect: 'The acknowledgements that fit the filters are put into an audit package, which is recorded and saved here as a file.',
+        effect: 'Records an audit package of the acknowledgements that match the filters and downloads it.',
         run: async () => {
           const answer = await post(`${base}/acknowledgements/audit-package`, { body: { ...by, ...filters } })
           save('ack-audit.json', 'application/json', JSON.stringify(answer['audit_package'], null, 2))
-          await say('ok', 'Audit package recorded and saved.')
+          await say('ok', 'Audit package recorded and downloaded.')
         },
       },
     },
     {
-      name: 'Send the record',
+      name: 'Send audit package',
       icon: 'right',
       ask: {
-        verb: 'Deliver',
+        verb: 'Send',
         needsReason: false,
-        effect: 'An audit package is made and sent to the configured connectors.',
+        effect: 'Creates an audit package and sends it to the configured connectors.',
         run: async () => sayDelivered(await post(audit, { body: { ...by, ...filters } }), 'Audit package sent'),
       },
     },
@@ -123,21 +123,21 @@ export function useActions(health: Health | undefined): Action[] {
       ask: {
         verb: 'Plan',
         needsReason: false,
-        effect: 'Decides for each failed delivery whether it is retried now, later or no more. Nothing is sent.',
+        effect: 'Determines whether to retry each failed delivery now, later or never. Nothing is sent.',
         run: async () => {
           const { plan: made } = (await post(`${audit}/retry-plan`, { body: by })) as { plan: { retryable_count: number; waiting_count: number } }
-          await say('ok', `Plan recorded: ${count(made.retryable_count, 'retry', 'retries')} to decide about, ${made.waiting_count} due later.`)
+          await say('ok', `Plan recorded: ${count(made.retryable_count, 'retry', 'retries')} to review, ${made.waiting_count} due later.`)
         },
       },
     },
     {
-      name: 'Run retries',
+      name: 'Dry-run retries',
       icon: 'running',
       isHarmless: true,
       ask: {
-        verb: 'Run dry',
+        verb: 'Start dry run',
         needsReason: false,
-        effect: 'Runs the retry worker once. It records what it would send, and sends nothing.',
+        effect: 'Runs the retry worker once and records what it would send. Nothing is sent.',
         run: async () => {
           const { data, response } = await api.POST(`${audit}/worker-run`, { body: { ...by, dry_run: true } })
           const result = runResult(data as unknown as RunAnswer, response.headers.get('Idempotent-Replayed') === 'true')
@@ -146,29 +146,29 @@ export function useActions(health: Health | undefined): Action[] {
       },
     },
     {
-      name: 'Send an alert',
+      name: 'Send worker alert',
       icon: 'waiting',
-      missing: health?.alert_level === 'healthy' && 'The worker is healthy, so there is no alert',
+      missing: health?.alert_level === 'healthy' && 'The worker is healthy, so there is no alert to send',
       ask: {
         verb: 'Send',
         needsReason: false,
-        effect: 'The worker’s health is sent to the configured connectors, unless they were told of the same state within the last hour.',
+        effect: 'Sends the worker’s health status to the configured connectors, unless they received the same status within the last hour.',
         run: async () => {
           const answer = await post(`${audit}/worker-health-alerts/deliver`, { body: by })
           const told = (answer['plan'] as { selected_providers?: string[] } | undefined)?.selected_providers
-          if (told?.length === 0) await say('calm', 'Nothing was sent: the connectors were told of this state within the last hour.')
+          if (told?.length === 0) await say('calm', 'No alert was sent. The connectors received the same status within the last hour.')
           else await sayDelivered(answer, 'Alert sent')
         },
       },
     },
     {
-      name: 'Decide on retries',
+      name: 'Acknowledge retries',
       icon: 'approvals',
       missing: retries.length === 0 && undecided.reason,
       first: undecided.plan ? 'Plan retries' : undefined,
       ask: {
         verb: 'Accept',
-        effect: `Your decision about ${count(retries.length, 'retry', 'retries')} of the latest plan is recorded in your name. This sends nothing.`,
+        effect: `Records your decision on ${count(retries.length, 'retry', 'retries')} in the latest plan. Nothing is sent.`,
         choices: retryChoices,
         run: async (notes, state) => {
           for (const r of retries) {

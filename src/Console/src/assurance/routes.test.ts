@@ -24,7 +24,7 @@ it('says why there is no retry to decide about, and advises a plan only when one
   expect(withoutRetry(waiting, 1, now)).toMatchObject({ reason: expect.stringMatching(/due at \d\d:15/), plan: false })
   expect(withoutRetry(waiting, 1, now + 16 * 60_000).plan).toBe(true)
   expect(withoutRetry([], 1, now).plan).toBe(true)
-  expect(withoutRetry(waiting, 0, now)).toEqual({ reason: 'No delivery has to be retried', plan: false })
+  expect(withoutRetry(waiting, 0, now)).toEqual({ reason: 'No deliveries need a retry', plan: false })
   expect(withoutRetry(plan({ action: 'suppress' }), 1, now).plan).toBe(false)
 })
 
@@ -32,6 +32,6 @@ it('claims a run only when one was recorded', () => {
   const schedule = { window_end: '2026-01-02T11:00:00Z' }
   const run = { generated_at: '2026-01-02T10:05:00Z', status: 'completed', dry_run: true, schedule, summary: { selected_retry_count: 1 } }
   expect(runResult({ run }, false)).toEqual({ tone: 'ok', text: 'Dry run recorded: 1 retry would be sent.' })
-  expect(runResult({ run }, true).text).toMatch(/^No new run: .* \d\d:05, which counts until \d\d:00/)
+  expect(runResult({ run }, true).text).toMatch(/^No new run was started\. .* \d\d:05, which is valid until \d\d:00/)
   expect(runResult({ run: { ...run, status: 'failed' } }, false).tone).toBe('bad')
 })

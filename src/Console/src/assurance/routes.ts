@@ -19,11 +19,11 @@ export interface Retry {
 
 /** What can be decided about a retry; the API knows the same five. */
 export const retryChoices: readonly Choice[] = [
-  { value: 'accepted', verb: 'Accept', effect: 'The next live run of the worker delivers again.' },
-  { value: 'deferred', verb: 'Defer', effect: 'Nothing is delivered until somebody accepts.' },
-  { value: 'escalated', verb: 'Escalate', effect: 'Nothing is delivered; somebody else has to decide.' },
-  { value: 'resolved', verb: 'Resolve', effect: 'The cause is mended: the next live run of the worker delivers again.' },
-  { value: 'dismissed', verb: 'Dismiss', effect: 'Nothing is delivered again.' },
+  { value: 'accepted', verb: 'Accept', effect: 'The worker retries the delivery on its next live run.' },
+  { value: 'deferred', verb: 'Defer', effect: 'The delivery is not retried until someone accepts the retry.' },
+  { value: 'escalated', verb: 'Escalate', effect: 'The delivery is not retried. Someone else must review it.' },
+  { value: 'resolved', verb: 'Resolve', effect: 'The cause is fixed. The worker retries the delivery on its next live run.' },
+  { value: 'dismissed', verb: 'Dismiss', effect: 'The delivery is not retried.' },
 ]
 
 /** What was notified and nobody has answered for since: one route per schedule and provider. */
@@ -49,10 +49,10 @@ export const latestRetries = (plans: readonly EvidenceRow[]): [string, Retry[]] 
 export function withoutRetry(plans: readonly EvidenceRow[], failing: number, now: number): { reason: string; plan: boolean } {
   const decisions = decisionsOf(plans)
   const due = decisions.flatMap((d) => (d.action === 'wait' && d.next_retry_at ? [Date.parse(d.next_retry_at)] : [])).sort((a, b) => a - b)[0]
-  if (failing === 0) return { reason: 'No delivery has to be retried', plan: false }
-  if (due !== undefined && due > now) return { reason: `The next retry is due at ${minute(due)}; until then there is nothing to decide`, plan: false }
-  if (due !== undefined) return { reason: 'A retry is due since the last plan', plan: true }
-  if (decisions.length > 0) return { reason: 'Failed deliveries were retried as often as the policy allows', plan: false }
+  if (failing === 0) return { reason: 'No deliveries need a retry', plan: false }
+  if (due !== undefined && due > now) return { reason: `Nothing to review until the next retry is due at ${minute(due)}`, plan: false }
+  if (due !== undefined) return { reason: 'A retry has become due since the last plan', plan: true }
+  if (decisions.length > 0) return { reason: 'The failed deliveries have reached the retry limit', plan: false }
   return { reason: 'A delivery failed and has no retry plan yet', plan: true }
 }
 
@@ -64,9 +64,9 @@ export interface RunAnswer {
 export function runResult({ run }: RunAnswer, isRepeated: boolean): { tone: Tone; text: string } {
   if (isRepeated) {
     const [from, until] = [run.generated_at, run.schedule.window_end].map((at) => minute(Date.parse(at)))
-    return { tone: 'wait', text: `No new run: nothing has changed since the run of ${from}, which counts until ${until}.` }
+    return { tone: 'wait', text: `No new run was started. Nothing has changed since the run at ${from}, which is valid until ${until}.` }
   }
-  if (run.status === 'failed') return { tone: 'bad', text: 'The run failed. It is recorded as failed.' }
+  if (run.status === 'failed') return { tone: 'bad', text: 'The worker run failed. The failure was recorded.' }
   const selected = count(run.summary.selected_retry_count, 'retry', 'retries')
   return { tone: 'ok', text: run.dry_run ? `Dry run recorded: ${selected} would be sent.` : `Run recorded: ${selected} sent.` }
 }

@@ -57,7 +57,7 @@ export function Log() {
       <Filters />
       <div className="row wrap">
         <span className="muted grow" role="status">
-          {audit.isPending ? 'Searching…' : `${count(entries.length, 'entry', 'entries')}${audit.hasNextPage ? ', older ones follow' : ''}`}
+          {audit.isPending ? 'Searching…' : `${count(entries.length, 'entry', 'entries')}${audit.hasNextPage ? ' (more available)' : ''}`}
         </span>
         <Download filter={filter} isEmpty={entries.length === 0} />
       </div>
@@ -65,8 +65,8 @@ export function Log() {
         {audit.isPending && <p className="empty">Loading…</p>}
         {entries.length > 0 && <Table label="Audit entries" id={(e, n) => `${e.at}-${n}`} rows={entries} columns={columns} className="audit-table" />}
         {!audit.isPending && entries.length === 0 && (
-          <Empty icon="audit" title={isFiltered ? 'No entry fits' : 'There are no audit entries yet'}>
-            {audit.hasNextPage && <p>Older entries were not searched yet.</p>}
+          <Empty icon="audit" title={isFiltered ? 'No matching entries' : 'No audit entries yet'}>
+            {audit.hasNextPage && <p>Older entries have not been searched yet.</p>}
           </Empty>
         )}
       </section>
@@ -81,10 +81,10 @@ function Filters() {
   const set = (change: Partial<typeof search>) => void navigate({ search: (s) => ({ ...s, ...change }), replace: true })
   return (
     <div className="row wrap audit-filters">
-      <Typed label="Any text" search value={search.text} onChange={(text) => set({ text })} />
-      <Typed label="Who" hint="The whole name, or its beginning with a *" value={search.actor} onChange={(actor) => set({ actor })} />
-      <Typed label="Action" hint="Such as session.create, or session.* for all of them" value={search.action} onChange={(action) => set({ action })} />
-      <Typed label="Object" hint="Such as session:12" value={search.object} onChange={(object) => set({ object })} />
+      <Typed label="Search all fields" search value={search.text} onChange={(text) => set({ text })} />
+      <Typed label="Actor" hint="Full name, or a prefix followed by *" value={search.actor} onChange={(actor) => set({ actor })} />
+      <Typed label="Action" hint="For example, session.create. Use session.* for all actions on runs." value={search.action} onChange={(action) => set({ action })} />
+      <Typed label="Object" hint="For example, session:12 for run 12" value={search.object} onChange={(object) => set({ object })} />
       <Day label="From" value={search.from} max={search.to} onChange={(from) => set({ from })} />
       <Day label="To" value={search.to} min={search.from} onChange={(to) => set({ to })} />
       <button
@@ -93,7 +93,7 @@ function Filters() {
         aria-pressed={search.outcome === 'refused'}
         onClick={() => set({ outcome: search.outcome === 'refused' ? undefined : 'refused' })}
       >
-        Refused only
+        Denied only
       </button>
     </div>
   )
@@ -106,7 +106,7 @@ function Download({ filter, isEmpty }: { filter: Filter; isEmpty: boolean }) {
     <>
       <WrongNote>{saving.error?.message}</WrongNote>
       <button type="button" className="button" disabled={saving.isPending || isEmpty} onClick={() => saving.mutate()}>
-        <Icon name="download" size={14} /> {saving.isPending ? 'Collecting…' : 'Download as CSV'}
+        <Icon name="download" size={14} /> {saving.isPending ? 'Preparing…' : 'Download as CSV'}
       </button>
     </>
   )
@@ -122,7 +122,7 @@ const columns: Column<AuditEntry>[] = [
       </time>
     ),
   },
-  { name: 'Who', cell: (e) => <UserText>{e.actor}</UserText> },
+  { name: 'Actor', cell: (e) => <UserText>{e.actor}</UserText> },
   { name: 'Action', look: 'mono', cell: (e) => e.action },
   {
     name: 'Object',
@@ -139,5 +139,5 @@ const columns: Column<AuditEntry>[] = [
     ),
   },
   { name: 'Outcome', cell: (e) => (e.outcome === 'ok' ? <span className="tone-ok">ok</span> : <Chip tone="bad">{plain(e.outcome)}</Chip>) },
-  { name: 'Address', className: 'audit-address', look: 'mono faint small', cell: (e) => <span title={e.trace_id ? `trace ${e.trace_id}` : undefined}>{e.ip}</span> },
+  { name: 'IP address', className: 'audit-address', look: 'mono faint small', cell: (e) => <span title={e.trace_id ? `trace ${e.trace_id}` : undefined}>{e.ip}</span> },
 ]

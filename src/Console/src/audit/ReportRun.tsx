@@ -36,7 +36,7 @@ export function ReportRun({ run: { session, chain } }: { run: Run }) {
           )}
           <Purpose origin={session.origin} />
         </dd>
-        <dt>Ended</dt>
+        <dt>Finished</dt>
         <dd>
           {session.completed_at ? stamp(session.completed_at) : 'not yet'}
           {session.reason && `, ${plain(session.reason)}`}
@@ -47,16 +47,16 @@ export function ReportRun({ run: { session, chain } }: { run: Run }) {
         </dd>
         <dt>Approvals</dt>
         <dd>
-          {alone ? <span className="tone-bad">{alone}</span> : session.approvals.length === 0 && 'none needed'}
+          {alone ? <span className="tone-bad">{alone}</span> : session.approvals.length === 0 && 'none required'}
           <ul>
             {session.approvals.map((a) => (
               <Decision key={a.approval_id} approval={a} />
             ))}
           </ul>
         </dd>
-        <dt>Record</dt>
+        <dt>Hash chain</dt>
         <dd className={chain.intact ? '' : 'tone-bad'}>
-          {chain.break ? `broken at event ${chain.break.event_id}: ${chain.break.reason}` : `intact, ${chain.events} events, head `}
+          {chain.break ? `broken at event ${chain.break.event_id}: ${chain.break.reason}` : `intact, ${chain.events} events, latest hash `}
           {chain.intact && <span className="mono faint">{short(chain.head)}</span>}
         </dd>
       </dl>
@@ -85,7 +85,7 @@ function Steps({ steps }: { steps: readonly Step[] }) {
       <thead>
         <tr>
           <th scope="col">Step</th>
-          <th scope="col">What ran</th>
+          <th scope="col">Command</th>
           <th scope="col">Result</th>
         </tr>
       </thead>
@@ -96,7 +96,7 @@ function Steps({ steps }: { steps: readonly Step[] }) {
               {s.step_number}. <UserText>{s.name}</UserText>
             </td>
             <td>
-              {s.started_at ? <Command command={s.command} inline /> : <span className="muted">nothing</span>}
+              {s.started_at ? <Command command={s.command} inline /> : <span className="muted">not run</span>}
               {s.started_at && hostsByState(s).map(([word, names]) => <div key={word} className="small">{word} on {names.join(', ')}</div>)}
             </td>
             <td>

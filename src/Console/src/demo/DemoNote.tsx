@@ -5,7 +5,7 @@ import './demo.css'
 export const DemoNote = () => (
   <div className="demo-note" role="note">
     <Icon name="info" size={14} /> <span>
-      <strong>Demo</strong> with made-up data: nothing is run or changed
+      <strong>Demo</strong> with sample data. Nothing is run or changed.
     </span>
   </div>
 )

@@ -13,8 +13,8 @@ type Query = URLSearchParams
 /** An answer of the demo: a value as JSON, text as it is, or a refusal. */
 export type Answer = { json: unknown } | { text: string; type: string } | { status: number; code: string; detail: string }
 
-const missing: Answer = { status: 404, code: 'not_found', detail: 'There is no such thing in this demo.' }
-const refused = { status: 403, code: 'demo', detail: 'This is a demo with made-up data: nothing can be changed here.' }
+const missing: Answer = { status: 404, code: 'not_found', detail: 'This item does not exist in the demo.' }
+const refused = { status: 403, code: 'demo', detail: 'This is a demo with sample data. You cannot make changes.' }
 
 const one = (value: unknown): Answer => (value === undefined ? missing : { json: value })
 
@@ -72,14 +72,14 @@ const chainOf = (s: Session): ChainView => ({ intact: true, events: s.last_event
 /** A run that is under way without a running step waits for the hosts of another one, which is paused. */
 function why(s: Session): WhyView {
   const holder = s.state === 'executing' && s.steps.every((step) => step.state !== 'running') ? sessions.find((other) => other.state === 'paused' && other.runbook_id === s.runbook_id) : undefined
-  const waits = { waiting_for_approval: 'an approval', queued: 'a worker that fits' }[s.state as string]
+  const waits = { waiting_for_approval: 'an approval', queued: 'a matching worker' }[s.state as string]
   return {
     tenant_id: s.tenant_id,
     state: s.state,
-    waiting_for: holder ? `target host:web-2, held by session ${holder.session_id}` : (waits ?? 'nothing'),
+    waiting_for: holder ? `target host:web-2, locked by run ${holder.session_id}` : (waits ?? 'nothing'),
     queue_position: s.state === 'queued' ? 1 : null,
     next_try_at: null,
-    workers: s.state === 'queued' ? workers.map(({ worker_id, state }) => ({ worker_id, state, fits: false, rule: 'full', detail: 'runs as many steps as it may at once' })) : [],
+    workers: s.state === 'queued' ? workers.map(({ worker_id, state }) => ({ worker_id, state, fits: false, rule: 'full', detail: 'has no free slots' })) : [],
     locks: holder ? [{ target: 'host:web-2', held_by_session: holder.session_id }] : [],
     approvals: s.approvals.filter((a) => a.state === 'notified').map((a) => a.approval_id),
   }
@@ -89,7 +89,7 @@ function why(s: Session): WhyView {
 function preview(body: Record<string, unknown>): Answer {
   const id = body['runbook_id'] ?? /^runbook_id: (\S+)/m.exec(String(body['draft']))?.[1]
   const runbook = runbooks.find((r) => r.runbook_id === id)
-  if (!runbook) return { ...refused, detail: 'This is a demo: it plans only the runbooks that it came with.' }
+  if (!runbook) return { ...refused, detail: 'This is a demo. It can only plan the sample runbooks.' }
   const profile = String(body['environment_profile'] ?? 'dev-flex')
   const environment = profile.split('-')[0]!
   const isAllowed = runbook.environments?.includes(environment) ?? true
@@ -102,7 +102,7 @@ function preview(body: Record<string, unknown>): Answer {
     environment,
     validation_mode: 'critical_only',
     startable: isAllowed,
-    problems: isAllowed ? [] : [{ code: 'environment_not_allowed', detail: `The runbook is not for ${environment}.`, rules: [] }],
+    problems: isAllowed ? [] : [{ code: 'environment_not_allowed', detail: `This runbook cannot run in ${environment}.`, rules: [] }],
     rollback_plan: [],
     point_of_no_return: null,
     steps: stepsOf(runbook).map((step, n) => {

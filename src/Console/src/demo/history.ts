@@ -18,18 +18,18 @@ const shops = ['berlin', 'lagos', 'osaka', 'lima', 'tallinn', 'pune']
 /** A day on which much happens at once: a release, a drill that fails again and again, and among all that a few runs that need somebody. */
 const today: Today[] = [
   ...spread(20, 'rb-purge-cdn', 2 * hour, 9 * hour, 'failed', () => ({ ...nightly, environment: 'prod', trouble: 'curl: (22) The requested URL returned error: 503' })),
-  ...spread(31, 'rb-database-failover', 3 * hour, 11 * hour, 'failed', (n) => ({ environment: 'staging', ticket: `DRILL-${400 + n}`, at: 0, trouble: `replication lag of ${n + 4}.2 s is above 1 s` })),
+  ...spread(31, 'rb-database-failover', 3 * hour, 11 * hour, 'failed', (n) => ({ environment: 'staging', ticket: `DRILL-${400 + n}`, at: 0, trouble: `replication lag of ${n + 4}.2s exceeds the 1s limit` })),
   ...spread(6, 'rb-rolling-restart', 1 * hour, 5 * hour, 'failed', () => ({ environment: 'staging' })),
-  ...spread(3, 'rb-search-index', 1.5 * hour, 8 * hour, 'failed', (n) => ({ environment: 'dev', trouble: `${n + 3} of 500 answers differ from those of the old index, which is more than the 2 that are allowed` })),
-  ['rb-partner-keys', 0.7 * hour, 'failed', { environment: 'prod', at: 0, trouble: 'partner north-sea-ferries-and-freight has not confirmed the rotation of 3 November' }],
+  ...spread(3, 'rb-search-index', 1.5 * hour, 8 * hour, 'failed', (n) => ({ environment: 'dev', trouble: `${n + 3} of 500 query results differ from the old index (limit: 2)` })),
+  ['rb-partner-keys', 0.7 * hour, 'failed', { environment: 'prod', at: 0, trouble: 'partner north-sea-ferries-and-freight has not confirmed the November 3 key rotation' }],
   ...spread(40, 'rb-service-health', 1 * hour, 14 * hour, 'completed', () => ({})),
   ...spread(16, 'rb-disk-pressure', 1 * hour, 14 * hour, 'completed', () => ({})),
-  ['rb-rolling-restart', 26 * minute, 'paused', { environment: 'prod', ticket: 'KERN-78', by: 'omar', reason: 'web-2 answers slowly, waiting for the network team' }],
+  ['rb-rolling-restart', 26 * minute, 'paused', { environment: 'prod', ticket: 'KERN-78', by: 'omar', reason: 'web-2 is slow to respond, waiting for the network team' }],
   [
     'rb-database-failover',
     7 * minute,
     'paused',
-    { environment: 'prod', by: 'jonas', ticket: 'DB-512', at: 1, ask: { text: 'Look at the **graph of open connections**. Is it below 50?', answers: ['yes', 'no'], values: [], by: 'dba' } },
+    { environment: 'prod', by: 'jonas', ticket: 'DB-512', at: 1, ask: { text: 'Check the **open connections graph**. Are there fewer than 50 connections?', answers: ['yes', 'no'], values: [], by: 'dba' } },
   ],
   ['rb-disk-pressure', 31 * minute, 'halted', { environment: 'prod', at: 1, trouble: 'gzip: /var/log/archive/app.7: No space left on device' }],
   ['rb-rolling-restart', 12 * minute, 'blocked', { environment: 'prod', ticket: 'KERN-81', at: 1 }],
@@ -37,7 +37,7 @@ const today: Today[] = [
   ...spread(41, 'rb-search-index', 1 * minute, 25 * minute, 'executing', (n) => ({ environment: n % 3 === 0 ? 'prod' : n % 3 === 1 ? 'staging' : 'dev', ticket: `SHOP-${shops[n % 6]}-${120 + n}`, at: n % 4 })),
   ['rb-service-health', 0.2 * minute, 'executing', {}],
   ['rb-rolling-restart', 4 * minute, 'waiting_for_approval', { environment: 'staging', by: 'mei' }],
-  ['rb-partner-keys', 9 * minute, 'waiting_for_approval', { environment: 'prod', by: 'priyanka-raghunathan', reason: 'The old keys end on Friday; partners have been told.' }],
+  ['rb-partner-keys', 9 * minute, 'waiting_for_approval', { environment: 'prod', by: 'priyanka-raghunathan', reason: 'The old keys expire on Friday. Partners have been notified.' }],
 ]
 
 /** A month of runs, the newest last. */

@@ -4,7 +4,7 @@ import { eventsOf } from './history'
 const respond = (a: Answer): Response => {
   if ('json' in a) return Response.json(a.json)
   if ('text' in a) return new Response(a.text, { headers: { 'Content-Type': a.type } })
-  return Response.json({ status: a.status, code: a.code, title: 'Refused', detail: a.detail }, { status: a.status, headers: { 'Content-Type': 'application/problem+json' } })
+  return Response.json({ status: a.status, code: a.code, title: 'Request denied', detail: a.detail }, { status: a.status, headers: { 'Content-Type': 'application/problem+json' } })
 }
 
 /** Plays a session's events once and says that there are no more. */

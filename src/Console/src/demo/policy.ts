@@ -28,7 +28,7 @@ export const policy: PolicyInForce = {
   problem: null,
   proposal: {
     proposal_id: 'pol-2b1f',
-    reason: 'Payments asked for two of their own people',
+    reason: 'The payments team requires two approvers from its own team',
     proposed_by: 'omar',
     proposed_for: 'omar',
     proposed_at: ago(12 * day),

@@ -32,10 +32,10 @@ export interface Chosen {
 
 const iso = (at: number) => new Date(at).toISOString()
 
-const trouble = 'error: the server did not answer within 30 s'
+const trouble = 'error: the request timed out after 30s'
 
-const allowed = { verdict: 'allow', rules: [{ id: 'scope.allowed', reason: 'No rule of this environment stands against it.' }] }
-const gated = { verdict: 'require_approval', rules: [{ id: 'approval.critical', reason: 'The step is critical: a person decides.' }] }
+const allowed = { verdict: 'allow', rules: [{ id: 'scope.allowed', reason: 'Allowed: no deny rule in this environment matched.' }] }
+const gated = { verdict: 'require_approval', rules: [{ id: 'approval.critical', reason: 'Critical steps require approval.' }] }
 
 export interface Made {
   session: Session
@@ -135,7 +135,7 @@ export function make(id: number, runbook: (typeof runbooks)[number], created: nu
       title: runbook.title,
       detail: fate === 'paused' ? (chosen.reason ?? null) : null,
       ...(fate === 'paused' && { stopped_by: by, directives: [goOn(end + 1, []), toEnd] }),
-      ...(fate === 'halted' && { directives: [{ directive: 'retry', effect: `run step ${end + 1} again`, steps: [end + 1] }, goOn(end + 2, [end + 1]), toEnd] }),
+      ...(fate === 'halted' && { directives: [{ directive: 'retry', effect: `retry step ${end + 1}`, steps: [end + 1] }, goOn(end + 2, [end + 1]), toEnd] }),
       break_glass: null,
       origin: originOf(by, chosen.reason),
       inputs: inputsOf(runbook),
@@ -146,8 +146,8 @@ export function make(id: number, runbook: (typeof runbooks)[number], created: nu
 }
 
 /** As the API says what a paused run accepts. */
-const goOn = (step: number, without: number[]): Directive => ({ directive: 'resume', effect: `go on with step ${step}${without.map((n) => `, without step ${n}`).join('')}`, steps: without })
-const toEnd: Directive = { directive: 'cancel', effect: 'undo nothing: end here', steps: [] }
+const goOn = (step: number, without: number[]): Directive => ({ directive: 'resume', effect: `continue with step ${step}${without.map((n) => `, skipping step ${n}`).join('')}`, steps: without })
+const toEnd: Directive = { directive: 'cancel', effect: 'end the run without rolling back', steps: [] }
 
 const inputsOf = ({ inputs = [] }: RunbookParts) => (inputs.length > 0 ? Object.fromEntries(inputs.map((i) => [i.name, i.default])) : null)
 

@@ -139,7 +139,7 @@ export const schedules: readonly Schedule[] = [
     environment_profile: 'prod-standard',
     validation_mode: null,
     inputs: {},
-    reason: 'Every night before the backup',
+    reason: 'Nightly health check before the backup',
     cron: '0 3 * * *',
     every: null,
     anchor: null,

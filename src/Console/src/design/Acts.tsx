@@ -26,7 +26,7 @@ export const Acts = ({ command, place, when, ask }: Props) => (
     )}
     {when && (
       <p className="small muted">
-        Only if{' '}
+        Runs only if{' '}
         <span className="mono">
           <Visible>{when}</Visible>
         </span>

@@ -5,7 +5,7 @@ export function Visible({ children }: { children: string }) {
     <>
       {visible(children).map((part, n) =>
         part.odd ? (
-          <span key={n} className="odd-character" title="An invisible character stands here">
+          <span key={n} className="odd-character" title="Invisible character">
             {part.text}
           </span>
         ) : (

@@ -93,7 +93,7 @@ export function ConfirmDialog({ ask, onClose }: { ask: Confirmation; onClose: ()
       footer={
         <>
           <button type="button" className="button" onClick={onClose}>
-            Keep as it is
+            {ask.verb.startsWith('Cancel') ? 'Go back' : 'Cancel'}
           </button>
           <button type="button" data-first={(ask.needsReason === false && !ask.danger) || undefined} className={`button ${ask.danger ? 'danger' : 'primary'}`} disabled={missing || busy} onClick={() => void run()}>
             {busy ? 'Working…' : (choice?.verb ?? ask.verb)}
@@ -126,7 +126,7 @@ export function ConfirmDialog({ ask, onClose }: { ask: Confirmation; onClose: ()
         <div className="field">
           <label htmlFor={id}>Reason</label>
           <textarea id={id} className="input" data-first maxLength={2000} value={reason} onChange={(e) => setReason(e.target.value)} onKeyDown={(e) => e.key === 'Enter' && (e.ctrlKey || e.metaKey) && void run()} />
-          <span className="hint">Kept in the audit log beside your name. Ctrl+Enter confirms.</span>
+          <span className="hint">Recorded in the audit log with your name. Press Ctrl+Enter to confirm.</span>
         </div>
       )}
       <Wrong>{problem}</Wrong>

@@ -30,7 +30,7 @@ const parts = [
   { part: 'failed', name: 'Failed' },
   { part: 'cancelled', name: 'Cancelled' },
   { part: 'completed', name: 'Completed' },
-  { part: 'live', name: 'Not ended' },
+  { part: 'live', name: 'In progress' },
 ] as const
 
 const allOf = (bar: Bar) => bar.completed + bar.failed + bar.cancelled + bar.live
@@ -102,7 +102,7 @@ export function Histogram({ label, bars, when, ticks, onRange }: Props) {
         aria-valuemin={1}
         aria-valuemax={bars.length}
         aria-valuenow={(choice?.last ?? end) + 1}
-        aria-valuetext={chosen ? words(chosen) : `${told(bars)}. Arrow keys choose a time, with Shift a longer one, Enter shows its runs.`}
+        aria-valuetext={chosen ? words(chosen) : `${told(bars)}. Arrow keys select a period, Shift extends it, and Enter shows its runs.`}
         onKeyDown={press}
         onBlur={() => setChoice(null)}
         onPointerDown={(e) => {

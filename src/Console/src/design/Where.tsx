@@ -25,7 +25,7 @@ export function Where({ place, all }: { place: Place; all?: (() => React.ReactNo
   const number = place.host_count ?? hosts.length
   return (
     <>
-      {count(number, 'host')} over SSH, without a sandbox: <HostNames hosts={hostTexts(place)} number={number} all={all} />
+      {count(number, 'host')} over SSH (no sandbox): <HostNames hosts={hostTexts(place)} number={number} all={all} />
       {place.rollout && hosts.length > 1 && <div className="muted">{rolloutText(place.rollout)}</div>}
     </>
   )
@@ -41,7 +41,7 @@ export const otherTargets = (targets: readonly string[], hosts: readonly string[
   return targets.filter((t) => !named.has(t))
 }
 
-const places: Record<string, string> = { command: 'in a sandbox on the worker', host: 'the worker’s own machine', ssh: 'hosts over SSH', sql: 'a database', http: 'a service, by an HTTP request' }
+const places: Record<string, string> = { command: 'the worker, in a sandbox', host: 'the worker’s machine', ssh: 'hosts over SSH', sql: 'a database', http: 'a service, over HTTP' }
 
 const placeText = (connector: string | null | undefined): string => places[connector ?? 'command'] ?? connector!
 

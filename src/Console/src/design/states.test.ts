@@ -6,7 +6,7 @@ test.each([
   [{ state: null, outcome: null }, undefined],
   [{ state: 'succeeded', outcome: 'succeeded' }, undefined],
   [{ state: 'failed', outcome: 'failed' }, 'rollback failed'],
-  [{ state: 'failed', outcome: 'unknown' }, 'rollback cut off'],
+  [{ state: 'failed', outcome: 'unknown' }, 'rollback interrupted'],
 ])('a rollback %o that did not undo its step is named', (rollback, said) => {
   expect(undoProblem(rollback)).toBe(said)
 })

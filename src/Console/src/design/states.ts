@@ -12,8 +12,8 @@ export interface StateLook {
 
 export const sessionLooks: Record<string, StateLook> = {
   queued: { word: 'Queued', icon: 'queued', tone: 'calm' },
-  assigning_worker: { word: 'Assigning', icon: 'assigning', tone: 'run' },
-  waiting_for_approval: { word: 'Needs approval', icon: 'waiting', tone: 'wait' },
+  assigning_worker: { word: 'Assigning worker', icon: 'assigning', tone: 'run' },
+  waiting_for_approval: { word: 'Waiting for approval', icon: 'waiting', tone: 'wait' },
   executing: { word: 'Running', icon: 'running', tone: 'run', turns: true },
   paused: { word: 'Paused', icon: 'paused', tone: 'hold' },
   rollback: { word: 'Rolling back', icon: 'rollback', tone: 'hold' },
@@ -24,7 +24,7 @@ export const sessionLooks: Record<string, StateLook> = {
 
 export const stepLooks: Record<string, StateLook> = {
   pending: { word: 'Pending', icon: 'pending', tone: 'calm' },
-  awaiting_approval: { word: 'Needs approval', icon: 'waiting', tone: 'wait' },
+  awaiting_approval: { word: 'Waiting for approval', icon: 'waiting', tone: 'wait' },
   approved: { word: 'Ready', icon: 'approved', tone: 'run' },
   running: { word: 'Running', icon: 'running', tone: 'run', turns: true },
   succeeded: { word: 'Succeeded', icon: 'completed', tone: 'ok' },
@@ -37,15 +37,15 @@ export const stepLooks: Record<string, StateLook> = {
 export const workerLooks: Record<string, StateLook> = {
   idle: { word: 'Idle', icon: 'completed', tone: 'ok' },
   assigned: { word: 'Assigned', icon: 'assigning', tone: 'run' },
-  executing: { word: 'Working', icon: 'running', tone: 'run' },
-  errored: { word: 'Errored', icon: 'failed', tone: 'bad' },
+  executing: { word: 'Busy', icon: 'running', tone: 'run' },
+  errored: { word: 'Error', icon: 'failed', tone: 'bad' },
   offline: { word: 'Offline', icon: 'offline', tone: 'bad' },
   draining: { word: 'Draining', icon: 'paused', tone: 'hold' },
 }
 
 export const approvalLooks: Record<string, StateLook> = {
-  pending: { word: 'Open', icon: 'waiting', tone: 'wait' },
-  notified: { word: 'Open', icon: 'waiting', tone: 'wait' },
+  pending: { word: 'Pending', icon: 'waiting', tone: 'wait' },
+  notified: { word: 'Pending', icon: 'waiting', tone: 'wait' },
   approved: { word: 'Approved', icon: 'completed', tone: 'ok' },
   rejected: { word: 'Rejected', icon: 'failed', tone: 'bad' },
   expired: { word: 'Expired', icon: 'clock', tone: 'calm' },
@@ -74,7 +74,7 @@ export const stepLook = (step: { state: string; outcome?: string | null | undefi
 
 /** Why a step still stands that should have been undone: its own state says that it succeeded. */
 export const undoProblem = (rollback: { state: string | null; outcome: string | null } | null): string | undefined =>
-  rollback?.state !== 'failed' ? undefined : rollback.outcome === 'unknown' ? 'rollback cut off' : 'rollback failed'
+  rollback?.state !== 'failed' ? undefined : rollback.outcome === 'unknown' ? 'rollback interrupted' : 'rollback failed'
 
 /** A step that its run never came to. */
 export const notRun: StateLook = { word: 'Not run', icon: 'pending', tone: 'calm' }

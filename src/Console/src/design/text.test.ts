@@ -30,7 +30,7 @@ describe('commandLine', () => {
 
 describe('times', () => {
   it('are short at every size', () => {
-    expect([12, 4200, 59_900, 185_000, 7_800_000, 400_000_000].map(duration)).toEqual(['12 ms', '4.2 s', '59 s', '3 min 05 s', '2 h 10 min', '4 days'])
+    expect([12, 4200, 59_900, 185_000, 7_800_000, 400_000_000].map(duration)).toEqual(['12ms', '4.2s', '59s', '3m 05s', '2h 10m', '4 days'])
     expect([599, 3723, -5].map(clock)).toEqual(['9:59', '1:02:03', '0:00'])
   })
 })

@@ -28,20 +28,20 @@ const reservedWords = new Set('case coproc do done elif else esac fi for functio
 // Keep in step with ShellQuoting.cs. Both are tested against command-lines.json.
 const needsQuotes = (word: string, index: number): boolean => !/^[\w@%+=:,./-]+$/.test(word) || (index === 0 && (word.includes('=') || reservedWords.has(word)))
 
-/** `83 ms`, `4.2 s`, `3 min 05 s`, `2 h 10 min`. */
+/** `83ms`, `4.2s`, `3m 05s`, `2h 10m`. */
 export function duration(ms: number): string {
-  if (ms < 1000) return `${Math.max(0, Math.round(ms))} ms`
+  if (ms < 1000) return `${Math.max(0, Math.round(ms))}ms`
   const seconds = ms / 1000
-  if (seconds < 10) return `${seconds.toFixed(1)} s`
-  if (seconds < 60) return `${Math.floor(seconds)} s`
+  if (seconds < 10) return `${seconds.toFixed(1)}s`
+  if (seconds < 60) return `${Math.floor(seconds)}s`
   const minutes = Math.floor(seconds / 60)
-  if (minutes < 60) return `${minutes} min ${String(Math.floor(seconds % 60)).padStart(2, '0')} s`
+  if (minutes < 60) return `${minutes}m ${String(Math.floor(seconds % 60)).padStart(2, '0')}s`
   const hours = Math.floor(minutes / 60)
-  return hours < 48 ? `${hours} h ${String(minutes % 60).padStart(2, '0')} min` : `${Math.floor(hours / 24)} days`
+  return hours < 48 ? `${hours}h ${String(minutes % 60).padStart(2, '0')}m` : `${Math.floor(hours / 24)} days`
 }
 
 /** The same to the minute, for what goes on for longer than one. */
-export const roughly = (ms: number): string => duration(ms).replace(/ \d+ s$/, '')
+export const roughly = (ms: number): string => duration(ms).replace(/ \d+s$/, '')
 
 /** A countdown: `9:59`, `1:02:03`. */
 export function clock(seconds: number): string {

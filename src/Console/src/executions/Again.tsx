@@ -24,24 +24,24 @@ export function Again({ former, runbook }: { former: Session; runbook: RunbookTe
   return (
     <Note>
       <p>
-        Filled in from{' '}
+        Prefilled from{' '}
         <Link to="/executions/$id" params={{ id: String(former.session_id) }}>
           run {former.session_id}
         </Link>
         .
-        {same && given.length === 0 && declared.length > 0 && ' It has no stored inputs: it had none, or too long ones.'}
+        {same && given.length === 0 && declared.length > 0 && ' That run has no saved inputs. It either had none, or they were too large to save.'}
         {same && lost.length > 0 && (
           <>
             {' '}
-            The runbook has no input <UserText>{lost.join(', ')}</UserText> any more.
+            The runbook no longer has these inputs: <UserText>{lost.join(', ')}</UserText>.
           </>
         )}
       </p>
       {same && runbook.version !== former.runbook_version && (
         <p>
-          The runbook has changed since:{' '}
+          The runbook has changed since that run:{' '}
           <Link to="/runbooks/$id" params={{ id: former.runbook_id }} search={{ version: runbook.version, against: former.runbook_version }}>
-            version {runbook.version} against {former.runbook_version}
+            compare version {runbook.version} with version {former.runbook_version}
           </Link>
         </p>
       )}

@@ -44,7 +44,7 @@ export function StateCounts({ query }: { query: CountQuery }) {
           </Link>
         )
       })}
-      {counts?.complete === false && <span className="faint small">ended ones: of the newest 10,000</span>}
+      {counts?.complete === false && <span className="faint small">Counts for finished runs cover only the latest 10,000</span>}
     </nav>
   )
 }
@@ -61,13 +61,13 @@ export function Facets() {
   const sources = Object.fromEntries(Object.entries(sourceNames).map(([id, name]) => [id, sentence(name)]))
   return (
     <div className={`row wrap facets ${open ? 'open' : ''}`}>
-      <Typed label="Ticket, runbook, person" value={text} onChange={(text) => set({ text })} search />
+      <Typed label="Ticket, runbook or user" value={text} onChange={(text) => set({ text })} search />
       <button type="button" className="button more-filters" aria-expanded={open} aria-controls="filters" onClick={() => setOpen(!open)}>
         Filters{count > 0 && ` (${count})`} <Icon name={open ? 'up' : 'down'} size={12} />
       </button>
       <div id="filters" className="row wrap">
         <Select
-          label="When"
+          label="Time range"
           all="Any time"
           value={filter.when}
           options={periods}
@@ -79,8 +79,8 @@ export function Facets() {
             <Day label="To" value={filter.to} min={filter.from} onChange={(to) => set({ to })} />
           </>
         )}
-        <Select label="Started by" all="Anybody" value={filter.by} options={people} onChange={(by) => set({ by })} />
-        <Select label="Started through" all="Any source" value={filter.source} options={sources} onChange={(source) => set({ source })} />
+        <Select label="Started by" all="Anyone" value={filter.by} options={people} onChange={(by) => set({ by })} />
+        <Select label="Trigger" all="Any trigger" value={filter.source} options={sources} onChange={(source) => set({ source })} />
         <RunbookFilter value={filter.runbook} onChange={(runbook) => set({ runbook })} />
         <Select
           label="Environment"
@@ -90,8 +90,8 @@ export function Facets() {
           onChange={(environment) => set({ environment })}
         />
         {filter.ticket && <Chosen text={`ticket ${filter.ticket}`} onRemove={() => set({ ticket: undefined })} />}
-        {filter.host && <Chosen text={`at ${filter.host}`} onRemove={() => set({ host: undefined })} />}
-        {filter.worker && <Chosen text={`on ${filter.worker}`} onRemove={() => set({ worker: undefined })} />}
+        {filter.host && <Chosen text={`host ${filter.host}`} onRemove={() => set({ host: undefined })} />}
+        {filter.worker && <Chosen text={`worker ${filter.worker}`} onRemove={() => set({ worker: undefined })} />}
         {(count > 0 || text || state) && (
           <Link to="/executions" className="button quiet small">
             Clear filters
@@ -153,7 +153,7 @@ const Day = ({ label, value = '', onChange, ...range }: DayProps) => (
 
 function Chosen({ text, onRemove }: { text: string; onRemove: () => void }) {
   return (
-    <button type="button" className="button small" aria-label={`Remove the filter: ${text}`} onClick={onRemove}>
+    <button type="button" className="button small" aria-label={`Remove filter: ${text}`} onClick={onRemove}>
       {text} <Icon name="close" size={12} />
     </button>
   )

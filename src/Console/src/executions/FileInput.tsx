@@ -17,7 +17,7 @@ export function FileInput({ id, value, onChange }: Props) {
     onChange('')
     setSaid(undefined)
     if (!file) return
-    setSaid({ text: `Storing ${file.name}…`, bad: false })
+    setSaid({ text: `Uploading ${file.name}…`, bad: false })
     try {
       onChange(JSON.stringify(await stored(file)))
       setSaid(undefined)
@@ -30,7 +30,7 @@ export function FileInput({ id, value, onChange }: Props) {
     <>
       <input id={id} type="file" className="input" aria-describedby={`${id}-hint`} onChange={(e) => void store(e.target.files?.[0])} />
       <span className={said?.bad ? 'wrong' : 'hint'} role="status">
-        {said?.text ?? (kept && `${fileText(kept)} is stored.`)}
+        {said?.text ?? (kept && `Uploaded ${fileText(kept)}.`)}
       </span>
     </>
   )

@@ -15,7 +15,7 @@ interface Props {
 
 // As SecretInput has it.
 const secretName = /(password|passwd|passphrase|passcode|secret|token|(^|[_-])(pass|pwd)|(api|access|private|secret|auth|encryption)[_-]?key)$/i
-const isPublic = 'Everybody who sees the run sees this value: a secret belongs into a credential of the step.'
+const isPublic = 'Anyone who can view the run can see this value. Put secrets in a step credential instead.'
 
 /** A form from the runbook's declared inputs. The API checks them; the pattern here only says so earlier. */
 export function Inputs({ inputs, given, onChange, files = {} }: Props) {
@@ -24,7 +24,7 @@ export function Inputs({ inputs, given, onChange, files = {} }: Props) {
     const value = given[input.name] ?? ''
     const wrong = value !== '' && !fits(input, value)
     const file = value === '' ? files[input.name] : undefined
-    const hint = [input.description, input.type === 'list' && 'One item a line.', secretName.test(input.name) && isPublic].filter(Boolean).join(' ')
+    const hint = [input.description, input.type === 'list' && 'One item per line.', secretName.test(input.name) && isPublic].filter(Boolean).join(' ')
     return (
       <div key={input.name} className="field">
         <label htmlFor={id}>
@@ -34,11 +34,11 @@ export function Inputs({ inputs, given, onChange, files = {} }: Props) {
         <Control id={id} input={input} value={value} wrong={wrong} onChange={(text) => onChange({ ...given, [input.name]: text })} />
         {file && (
           <span className="wrong">
-            Last time: <UserText>{file}</UserText>. Choose the file again.
+            The previous run used <UserText>{file}</UserText>. Select the file again.
           </span>
         )}
         <span id={`${id}-hint`} className={wrong ? 'wrong' : 'hint'}>
-          {wrong ? `Must fit ${input.pattern ?? input.type ?? ''}` : hint}
+          {wrong ? `Must match ${input.pattern ?? input.type ?? ''}` : hint}
         </span>
       </div>
     )
@@ -62,11 +62,11 @@ function Control({ id, input, value, wrong, onChange }: ControlProps) {
     const options = (input.enum ?? [true, false]).map(String)
     return (
       <select {...field} className="input" onChange={(e) => onChange(e.target.value)}>
-        <option value="">{input.default === undefined ? 'choose' : `as by default: ${String(input.default)}`}</option>
+        <option value="">{input.default === undefined ? 'Select…' : `Default (${String(input.default)})`}</option>
         {options.map((one) => (
           <option key={one}>{one}</option>
         ))}
-        {value !== '' && !options.includes(value) && <option value={value}>{value} (not offered any more)</option>}
+        {value !== '' && !options.includes(value) && <option value={value}>{value} (no longer available)</option>}
       </select>
     )
   }

@@ -38,7 +38,7 @@ export function RunbookChoice({ chosen, onChoose }: { chosen: string | undefined
       <label htmlFor="runbook">Runbook</label>
       <div className="search">
         <Icon name="search" size={14} />
-        <input id="runbook" className="input" type="search" data-search autoFocus placeholder="Search the runbooks" value={query} onChange={(e) => setQuery(e.target.value)} onKeyDown={(e) => {
+        <input id="runbook" className="input" type="search" data-search autoFocus placeholder="Search runbooks" value={query} onChange={(e) => setQuery(e.target.value)} onKeyDown={(e) => {
             if (e.key !== 'Enter') return
             e.preventDefault()
             if (found[0]) onChoose(found[0].runbook_id)
@@ -57,8 +57,8 @@ export function RunbookChoice({ chosen, onChoose }: { chosen: string | undefined
             </button>
           </li>
         ))}
-        {answer.data && found.length === 0 && <li className="empty">No runbook has that in its title, id, owner or hosts.</li>}
-        {(answer.data?.items.length ?? 0) >= most && <li className="small muted more-choices">There are more: type a few letters.</li>}
+        {answer.data && found.length === 0 && <li className="empty">No runbooks match. Search by title, ID, owner or host.</li>}
+        {(answer.data?.items.length ?? 0) >= most && <li className="small muted more-choices">Type to search for more runbooks.</li>}
       </ul>
     </div>
   )

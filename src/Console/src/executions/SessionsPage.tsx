@@ -34,7 +34,7 @@ export function SessionsPage() {
     <ListPage
       title="Runs"
       list={sessions}
-      more="Show older ones"
+      more="Show older runs"
       tools={
         <>
           <NotifyMe />
@@ -54,13 +54,13 @@ export function SessionsPage() {
       }
       table={(items) => <Runs sessions={items} />}
       empty={
-        <Empty icon="sessions" title={sessions.hasNextPage ? 'None of the newest runs fits these filters' : isFiltered ? 'No run fits these filters' : 'Nothing has run yet'}>
+        <Empty icon="sessions" title={sessions.hasNextPage ? 'No recent runs match these filters' : isFiltered ? 'No runs match these filters' : 'No runs yet'}>
           {isFiltered ? (
             <Link to="/executions" className="button">
               Show all
             </Link>
           ) : (
-            <p>A run takes one runbook against one ticket. Start one to see its plan first; nothing happens before you confirm.</p>
+            <p>A run executes one runbook for one ticket. You review the plan first, and nothing runs until you confirm.</p>
           )}
         </Empty>
       }
@@ -87,13 +87,13 @@ function Runs({ sessions }: { sessions: Session[] }) {
               Progress
             </th>
             <th scope="col" className="asker desk">
-              By
+              Started by
             </th>
             <th scope="col" className="number started desk">
               Started
             </th>
             <th scope="col" className="number took desk">
-              Took
+              Duration
             </th>
           </tr>
         </thead>

@@ -1,4 +1,5 @@
 import type { Preview, PreviewStep } from '../api/shapes'
+import { ConfidenceHint } from '../approvals/ConfidenceHint'
 import { quorumText } from '../approvals/quorum'
 import { Acts } from '../design/Acts'
 import { Command } from '../design/Command'
@@ -25,9 +26,9 @@ export function Sheet({ preview, at, onGo }: Props) {
   return (
     <div className="panel" data-startable={preview.startable}>
       <header>
-        <h2 className="grow">What would run</h2>
+        <h2 className="grow">Plan</h2>
         <span className="muted">
-          <span className="mono">{preview.runbook_id}</span>, {count(preview.steps.length, 'step')}, {human === 0 ? 'none needs approval' : `${human} ${human === 1 ? 'needs' : 'need'} approval`}
+          <span className="mono">{preview.runbook_id}</span>, {count(preview.steps.length, 'step')}, {human === 0 ? 'no approval required' : `${human} ${human === 1 ? 'requires' : 'require'} approval`}
         </span>
         <Environment name={preview.environment} profile={preview.environment_profile} />
       </header>
@@ -40,7 +41,8 @@ export function Sheet({ preview, at, onGo }: Props) {
           ))}
           {preview.break_glass && (
             <Note tone="bad" icon="glass">
-              Break-glass {preview.break_glass} is in force for this ticket: refusals are lifted, and everything is reviewed afterwards.
+              Break-glass access {preview.break_glass} is active for this ticket. Policy denials are overridden, and all actions are audited
+              afterward.
             </Note>
           )}
         </div>
@@ -55,6 +57,7 @@ export function Sheet({ preview, at, onGo }: Props) {
           <SheetStep step={step} isAt={step.step_number === at} onGo={onGo} />
         </div>
       ))}
+      <ConfidenceHint rules={preview.steps.flatMap((s) => s.gate?.rules ?? [])} className="inside" />
     </div>
   )
 }
@@ -67,7 +70,7 @@ function SheetStep({ step, isAt, onGo }: { step: PreviewStep; isAt: boolean } & 
   const fields = step.fields?.filter((f) => f.name !== 'ask')
   const reach = [
     ...otherTargets(step.targets, step.hosts ?? []).map((t) => `acts on ${t}`),
-    ...step.writable.map((w) => `writes ${w}`),
+    ...step.writable.map((w) => `writes to ${w}`),
     ...step.network.map((n) => `connects to ${n}`),
     ...step.credentials.map((c) => `uses ${c}`),
     ...fileTexts(step.files),
@@ -75,7 +78,7 @@ function SheetStep({ step, isAt, onGo }: { step: PreviewStep; isAt: boolean } & 
   return (
     <div className="sheet-step" data-step={step.step_number} aria-current={isAt || undefined}>
       {onGo ? (
-        <button type="button" className="number link" aria-label={`Step ${step.step_number} in the text`} onClick={() => onGo(step.step_number)}>
+        <button type="button" className="number link" aria-label={`Go to step ${step.step_number}`} onClick={() => onGo(step.step_number)}>
           {step.step_number}
         </button>
       ) : (
@@ -88,9 +91,9 @@ function SheetStep({ step, isAt, onGo }: { step: PreviewStep; isAt: boolean } & 
           </strong>
           {step.blast_radius !== 'low' && <Chip tone={step.blast_radius === 'high' ? 'bad' : 'wait'}>{step.blast_radius} blast radius</Chip>}
           {ask ? (
-            <Chip tone="hold">By hand</Chip>
+            <Chip tone="hold">Manual</Chip>
           ) : step.gate && !step.gate.automatic && step.verdict === 'allow' ? (
-            <Chip tone="wait">Needs approval</Chip>
+            <Chip tone="wait">Requires approval</Chip>
           ) : (
             <Verdict verdict={step.verdict} />
           )}
@@ -107,7 +110,7 @@ function SheetStep({ step, isAt, onGo }: { step: PreviewStep; isAt: boolean } & 
             <Icon name="approvals" size={14} />
             <span>
               {quorumText(step.gate.quorum)}:{' '}
-              {step.gate.eligible.length > 0 ? <People names={step.gate.eligible} /> : 'nobody here may decide it'}
+              {step.gate.eligible.length > 0 ? <People names={step.gate.eligible} /> : 'no eligible approvers'}
             </span>
           </p>
         )}

@@ -27,8 +27,8 @@ export function StartPage() {
   const former = useFormer(again)
   if (!me.can('operator'))
     return (
-      <Empty icon="sessions" title="Only operators start runs">
-        <p>You can watch those of others.</p>
+      <Empty icon="sessions" title="You need the operator role to start runs">
+        <p>You can still view runs that other users started.</p>
       </Empty>
     )
   // The form is filled in once, so it waits for what it is filled in with.
@@ -95,7 +95,7 @@ function StartForm({ former, problem: unread }: { former: Session | undefined; p
             {former && <Again former={former} runbook={runbook} />}
             {unread && (
               <Note tone="bad" icon="failed">
-                Run {search.again} cannot be taken over: {unread}
+                Could not prefill the form from run {search.again}: {unread}
               </Note>
             )}
             <RunbookChoice chosen={chosen} onChoose={choose} />
@@ -107,16 +107,16 @@ function StartForm({ former, problem: unread }: { former: Session | undefined; p
               <div className="field grow">
                 <label htmlFor="profile">Environment profile</label>
                 <select id="profile" className="input" value={profile} onChange={(e) => changeProfile(e.target.value)}>
-                  {(!chosen || profile === '') && <option value="">as the runbook says</option>}
+                  {(!chosen || profile === '') && <option value="">Runbook default</option>}
                   {profiles.map((p) => (
                     <option key={p}>{p}</option>
                   ))}
                 </select>
               </div>
               <div className="field grow">
-                <label htmlFor="mode">Approvals</label>
+                <label htmlFor="mode">Approval mode</label>
                 <select id="mode" className="input" value={mode} onChange={(e) => setMode(e.target.value)}>
-                  <option value="">as policy says</option>
+                  <option value="">Policy default</option>
                   {modes.map((m) => (
                     <option key={m} value={m}>
                       {sentence(m)}
@@ -128,9 +128,9 @@ function StartForm({ former, problem: unread }: { former: Session | undefined; p
             <Inputs inputs={inputs} given={given} onChange={setGiven} files={files} />
             <Words name="reason" label="Reason" given={purpose} onChange={setPurpose} />
             <details>
-              <summary>Expected outcome, effect on security</summary>
+              <summary>Expected outcome and security impact</summary>
               <Words name="expected_outcome" label="Expected outcome" given={purpose} onChange={setPurpose} />
-              <Words name="security_effect" label="Effect on security" given={purpose} onChange={setPurpose} />
+              <Words name="security_effect" label="Security impact" given={purpose} onChange={setPurpose} />
             </details>
             {start.problem && <Refusal problem={start.problem} />}
             <button type="submit" className="button primary" disabled={!preview?.startable || start.busy || checking}>
@@ -138,7 +138,7 @@ function StartForm({ former, problem: unread }: { former: Session | undefined; p
             </button>
           </div>
         </form>
-        <section aria-label="What would run" aria-busy={checking} className="stack">
+        <section aria-label="Plan" aria-busy={checking} className="stack">
           {problem && !isOpen(problem) && <Refusal problem={problem} />}
           {preview && !problem ? <Sheet preview={preview} /> : (!problem || isOpen(problem)) && <Before runbook={chosen} checking={checking} says={problem?.message} />}
         </section>
@@ -164,7 +164,7 @@ function Words({ name, label, given, onChange }: { name: string; label: string; 
         onChange={(e) => onChange({ ...given, [name]: e.target.value })}
       />
       <span id={`${name}-hint`} className="hint">
-        Approvers see it.
+        Shown to approvers.
       </span>
     </div>
   )
@@ -176,9 +176,9 @@ const isOpen = (problem: Problem) => problem.code === 'runbook_not_derivable'
 function Before({ runbook, checking, says }: { runbook: string | undefined; checking: boolean; says: string | undefined }) {
   return (
     <div className="panel">
-      <Empty icon="runbooks" title={checking ? 'Working out the plan…' : runbook ? 'Fill in the form to see the plan' : 'Choose a runbook, or type a ticket that one is for'}>
+      <Empty icon="runbooks" title={checking ? 'Preparing the plan…' : runbook ? 'Fill in the form to see the plan' : 'Select a runbook, or enter a ticket ID to find a matching one'}>
         {says && <p>{says}</p>}
-        <p>You will see what would run, which rules apply, who must approve and how to undo it. Nothing runs before you press Start.</p>
+        <p>The plan shows the commands, policy rules, required approvals and rollbacks. Nothing runs until you select Start.</p>
       </Empty>
     </div>
   )

@@ -20,14 +20,14 @@ export function TimeRange({ query: { since, until, ...filters }, state }: { quer
   return (
     <section className="panel inside time-range" aria-label="Runs over time">
       <RunBars
-        label="Choose a time"
+        label="Select a period"
         edges={edges}
         filters={{ ...filters, state }}
         onRange={(from, to) => void navigate({ search: (s) => ({ ...s, ...rangeFilter(from, to) }) })}
       />
       {when && (
         <button type="button" className="link small" onClick={() => void navigate({ search: (s) => ({ ...s, when: undefined, from: undefined, to: undefined }) })}>
-          Show any time
+          Clear time range
         </button>
       )}
     </section>

@@ -18,7 +18,7 @@ export interface RunFilters {
   to?: string | undefined
 }
 
-export const periods = { today: 'Today', yesterday: 'Yesterday', '7d': 'Last 7 days', range: 'Choose dates' } as const
+export const periods = { today: 'Today', yesterday: 'Yesterday', '7d': 'Last 7 days', range: 'Custom range' } as const
 
 /** What the API is asked for; the state stands apart, for the counts are of all states. */
 export const queryOf = (filters: RunFilters, me: string, now = new Date()): CountQuery => ({

@@ -20,7 +20,7 @@ export function Follow({ session }: { session: Session }) {
       className="button quiet small"
       aria-pressed={on}
       aria-label={on ? 'You will be notified' : 'Notify me'}
-      title={`${on ? 'You will be notified' : 'Notify me'} when it waits for people, fails or ends`}
+      title={`${on ? 'You will be notified' : 'Notify me'} when this run needs attention, fails or finishes`}
       onClick={toggle}
     >
       <Icon name="bell" size={15} />

@@ -31,22 +31,24 @@ export function NoticeChoices() {
   return (
     <>
       <label className="row">
-        <input type="checkbox" checked={choice.mine} onChange={(e) => set({ mine: e.target.checked })} /> My runs: waiting for people, failed, ended
+        <input type="checkbox" checked={choice.mine} onChange={(e) => set({ mine: e.target.checked })} /> When my runs need attention, fail or
+        finish
       </label>
       {me.can('approver') && (
         <label className="row">
-          <input type="checkbox" checked={choice.approvals} onChange={(e) => set({ approvals: e.target.checked })} /> Approvals that I may decide
+          <input type="checkbox" checked={choice.approvals} onChange={(e) => set({ approvals: e.target.checked })} /> When an approval is waiting
+          for me
         </label>
       )}
       {choice.runs.length > 0 && (
         <div className="row">
           <span className="muted">{count(choice.runs.length, 'followed run')}</span>
           <button type="button" className="button quiet small" onClick={() => change((c) => ({ ...c, runs: [] }))}>
-            Follow none
+            Unfollow all
           </button>
         </div>
       )}
-      <p className="small muted">While the console is open, in this browser only.</p>
+      <p className="small muted">Notifications work only in this browser, while the console is open.</p>
     </>
   )
 }

@@ -5,8 +5,8 @@ import { newsOf } from './news'
 const run = (state: Session['state']) => ({ session_id: 7, ticket_id: 'INC-1', title: 'Clean up', runbook_id: 'rb', state })
 
 it('tells when a run waits for people, fails or ends, once', () => {
-  expect(newsOf(run('paused'), 'executing')?.title).toBe('INC-1 is paused and waits for a decision')
-  expect(newsOf(run('failed'), 'paused')?.title).toBe('INC-1 has failed')
+  expect(newsOf(run('paused'), 'executing')?.title).toBe('INC-1 is paused and needs attention')
+  expect(newsOf(run('failed'), 'paused')?.title).toBe('INC-1 failed')
   expect(newsOf(run('failed'), 'failed')).toBeUndefined()
   expect(newsOf(run('executing'), 'queued')).toBeUndefined()
 })

@@ -9,10 +9,10 @@ export interface News {
 }
 
 const words: Record<string, string> = {
-  waiting_for_approval: 'waits for approval',
-  paused: 'is paused and waits for a decision',
-  failed: 'has failed',
-  completed: 'has ended well',
+  waiting_for_approval: 'is waiting for approval',
+  paused: 'is paused and needs attention',
+  failed: 'failed',
+  completed: 'completed',
   cancelled: 'was cancelled',
 }
 
@@ -28,6 +28,6 @@ export function newsOf(run: Run, before: string | undefined): News | undefined {
 export const approvalNews = (item: ApprovalItem): News => ({
   tag: `approval-${item.approval_id}`,
   run: item.session_id,
-  title: `${item.ticket_id} waits for your decision`,
+  title: `${item.ticket_id} is waiting for your approval`,
   body: item.title,
 })

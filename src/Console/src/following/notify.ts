@@ -1,15 +1,15 @@
 import { toast } from '../shell/toasts'
 
-const instead = 'News stand in this corner while the console is open.'
+const instead = 'Updates will appear in this corner while the console is open.'
 
 /** Asks for the right to notify. Browsers let a page do that when somebody clicked, and people know then what it is for. */
 export async function mayNotify(): Promise<boolean> {
   if (!('Notification' in window)) {
-    toast('wait', 'info', `This browser has no notifications here: it gives them to pages over HTTPS only. ${instead}`)
+    toast('wait', 'info', `Browser notifications are unavailable because they require HTTPS. ${instead}`)
     return false
   }
   const answer = Notification.permission === 'default' ? await Notification.requestPermission() : Notification.permission
-  if (answer !== 'granted') toast('wait', 'info', `The browser does not allow notifications of this page. ${instead}`)
+  if (answer !== 'granted') toast('wait', 'info', `Your browser is blocking notifications from this site. ${instead}`)
   return answer === 'granted'
 }
 

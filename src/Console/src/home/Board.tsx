@@ -32,7 +32,7 @@ export function Board() {
           ) : (
             <>
               <Icon name="completed" className="tone-ok" />
-              <span>Nothing waits for anybody. Decisions and runs that do not go on appear here.</span>
+              <span>All clear. Pending approvals and blocked runs appear here.</span>
             </>
           )}
         </p>

@@ -38,14 +38,14 @@ export function Decisions({ approvals, questions, glass, policies }: Props) {
   ].sort((a, b) => Number(b.isMine) - Number(a.isMine) || byEnvironment(a, b))
   return (
     <Part
-      title="Decide"
+      title="Action required"
       loud
       many={lines.length > few}
       count={approvals.length + questions.length + glass.length + policies.length}
       tools={
         approvals.length > most && (
           <Link to="/approvals" className="small">
-            All {approvals.length}
+            View all {approvals.length}
           </Link>
         )
       }
@@ -83,7 +83,7 @@ function DecisionLine({ item, commands }: { item: ApprovalItem; commands: Approv
       }
       action={
         item.eligible ? (
-          <Pressed>Decide</Pressed>
+          <Pressed>Review</Pressed>
         ) : (
           <span className="small muted clip" title={item.may_decide.join(', ')}>
             {item.may_decide[0] ? <>for <UserText>{item.may_decide[0]}</UserText>{item.may_decide.length > 1 && ` + ${item.may_decide.length - 1}`}</> : 'for others'}
@@ -124,8 +124,7 @@ function QuestionLine({ run }: { run: Session }) {
       </span>
       {step && (
         <span className="line-command clip">
-          Asks{step.ask?.by && ` ${step.ask.by}`}
-          {isUndone(step) && ' to undo'}: <UserText>{step.name}</UserText>
+          Question{step.ask?.by && ` for ${step.ask.by}`}{isUndone(step) && ' (rollback)'}: <UserText>{step.name}</UserText>
         </span>
       )}
     </RunLine>
@@ -167,7 +166,7 @@ const PolicyLine = ({ proposal }: { proposal: PolicyProposal }) => (
       Policy
     </Link>
     <span className="line-about">
-      <span className="line-title clip">A change waits for a second admin</span>
+      <span className="line-title clip">A policy change requires approval from a second admin</span>
       <span className="line-cause">
         <UserText>{proposal.proposed_by}</UserText>: “<UserText>{proposal.reason}</UserText>”
       </span>
@@ -176,7 +175,7 @@ const PolicyLine = ({ proposal }: { proposal: PolicyProposal }) => (
       <Ago at={proposal.proposed_at} />
     </span>
     <span className="line-action">
-      <Pressed>Look</Pressed>
+      <Pressed>Review</Pressed>
     </span>
   </li>
 )

@@ -25,12 +25,12 @@ export function Failed({ open, seen, see, most }: Props) {
         <>
           {(hidden > 0 || all) && (
             <button type="button" className="link small" aria-expanded={all} onClick={() => setAll(!all)}>
-              {all ? 'Fewer' : open.length > shown.length ? `${hidden} more` : `${hidden} seen`}
+              {all ? 'Show fewer' : open.length > shown.length ? `Show ${hidden} more` : `Show ${hidden} dismissed`}
             </button>
           )}
           {open.length > 1 && (
             <button type="button" className="button quiet small" onClick={() => see(open)}>
-              All seen
+              Dismiss all
             </button>
           )}
         </>
@@ -53,11 +53,11 @@ function FailedLine({ group: { newest, count }, see }: { group: Failures<Session
       when={<Ago at={newest.completed_at ?? newest.created_at} />}
       action={
         see ? (
-          <button type="button" className="button quiet small" aria-label={`Seen: ${newest.title ?? newest.runbook_id}`} onClick={see}>
-            Seen
+          <button type="button" className="button quiet small" aria-label={`Dismiss: ${newest.title ?? newest.runbook_id}`} onClick={see}>
+            Dismiss
           </button>
         ) : (
-          <span className="small faint">seen</span>
+          <span className="small faint">dismissed</span>
         )
       }
     >

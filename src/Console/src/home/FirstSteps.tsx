@@ -33,47 +33,47 @@ export function FirstSteps() {
   const isEmpty = any.length === 0
   const operates = me.can('operator')
   return (
-    <section className="panel first-steps" aria-label="First steps">
+    <section className="panel first-steps" aria-label="Getting started">
       <header>
-        <h2>{first.length === 0 ? 'Nothing has run yet: three steps to begin' : 'Next steps'}</h2>
+        <h2>{first.length === 0 ? 'No runs yet. Get started in three steps.' : 'Next steps'}</h2>
       </header>
       <ol>
         <Step
           done={first.length > 0}
-          title="Look at a machine"
-          text="Disks, load, memory and last log lines of a worker’s machine. It changes nothing."
+          title="Run a health check"
+          text="Shows disk usage, load, memory and recent log lines on a worker’s machine. This check is read-only."
         >
           {operates && has(health.runbook) && <StartHealth again={first.length > 0} />}
           {operates && !has(health.runbook) && !isEmpty && (
             <Link to="/executions/new" className="button small primary">
-              Choose a runbook
+              Select a runbook
             </Link>
           )}
-          {!operates && <span className="small muted">An operator starts it; you can watch.</span>}
-          {operates && isEmpty && <span className="small muted">It needs a runbook: see step 3.</span>}
+          {!operates && <span className="small muted">You need the operator role to start this run.</span>}
+          {operates && isEmpty && <span className="small muted">Add a runbook first (see step 3).</span>}
         </Step>
         <Step
           done={first.some((s) => s.approvals.length > 0)}
-          title="Let somebody approve a change"
-          text="You read the plan first. A step that changes something waits until another person approves it."
+          title="Get a change approved"
+          text="Review the plan, then start the run. A step that makes changes waits until another user approves it."
         >
           {operates && !isEmpty && (
             <Link to="/executions/new" search={has(gated.runbook) ? gated : {}} className={`button small ${first.length > 0 ? 'primary' : ''}`}>
-              Read a plan
+              Review a plan
             </Link>
           )}
         </Step>
         <Step
           done={false}
           title="Write your own runbook"
-          text="A YAML document: commands, what undoes them, and what each may reach. It is checked while you type."
+          text="A runbook is a YAML file that lists commands, their rollbacks and what they can access. The editor validates it as you type."
         >
           {me.can('admin') ? (
             <Link to="/runbooks/$id" params={{ id: 'rb-new' }} search={{ edit: '1' }} className="button small">
               New runbook
             </Link>
           ) : (
-            <span className="small muted">Administrators store runbooks.</span>
+            <span className="small muted">You need the admin role to save runbooks.</span>
           )}
         </Step>
       </ol>
@@ -121,7 +121,7 @@ function StartHealth({ again }: { again: boolean }) {
   return (
     <>
       <button type="button" className={`button small ${again ? '' : 'primary'}`} disabled={busy} onClick={() => void start()}>
-        <Icon name="right" size={14} /> {busy ? 'Starting…' : again ? 'Run it again' : 'Run it now'}
+        <Icon name="right" size={14} /> {busy ? 'Starting…' : again ? 'Run again' : 'Run now'}
       </button>
       <Wrong className="small">{problem}</Wrong>
     </>

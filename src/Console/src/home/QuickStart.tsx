@@ -42,7 +42,7 @@ export function QuickStart({ mine }: { mine: Session[] }) {
         </div>
       </div>
       {found.isPending && <p className="muted">Loading…</p>}
-      {found.data && shown.length === 0 && <p className="muted">{text ? 'No runbook has these words or acts on such a host.' : 'There are no runbooks yet.'}</p>}
+      {found.data && shown.length === 0 && <p className="muted">{text ? 'No runbooks match your search.' : 'No runbooks yet.'}</p>}
       <ul className="quick-start">
         {shown.map((r) => (
           <Card key={r.runbook_id} runbook={r} />

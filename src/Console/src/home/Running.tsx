@@ -23,7 +23,7 @@ export function Running({ runs, more, most }: Props) {
       tools={
         all > most && (
           <Link to="/executions" search={{ state: 'executing' }} className="small">
-            All running
+            View all
           </Link>
         )
       }

@@ -12,14 +12,14 @@ export function RunsADay() {
   const today = midnight(useNow())
   const edges = useMemo(() => dayEdges(today, days), [today])
   return (
-    <section className="panel" aria-label="Runs a day">
+    <section className="panel" aria-label="Runs per day">
       <header>
-        <h2 className="grow">Runs a day</h2>
+        <h2 className="grow">Runs per day</h2>
         <span className="small muted">last {days} days</span>
       </header>
       <div className="inside">
         <RunBars
-          label={`Runs on each of the last ${days} days`}
+          label={`Runs per day over the last ${days} days`}
           edges={edges}
           onRange={(from, to) => void navigate({ to: '/executions', search: rangeFilter(from, to) })}
         />

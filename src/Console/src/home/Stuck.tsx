@@ -28,7 +28,7 @@ interface Props {
 export function Stuck({ runs, whys, sources }: Props) {
   return (
     <Part
-      title="Stuck"
+      title="Blocked"
       count={runs.length + sources.length}
       tools={
         runs.length > most && (
@@ -51,13 +51,13 @@ function SourceLine({ source: { name, state } }: { source: Source }) {
   return (
     <li className="line">
       <Chip tone="bad" icon="failed">
-        source
+        repository
       </Chip>
       <Link to="/sources" search={{ name }} data-row className="line-name clip">
         <UserText>{name}</UserText>
       </Link>
       <span className="line-about">
-        <span className="line-title clip">{problem.commit ? `Commit ${problem.commit.id.slice(0, 8)} was refused` : 'The repository cannot be followed'}</span>
+        <span className="line-title clip">{problem.commit ? `Commit ${problem.commit.id.slice(0, 8)} was rejected` : 'Repository sync failed'}</span>
         <span className="line-cause tone-bad">
           <UserText>{problem.files[0] ? `${problem.files[0].path}:${problem.files[0].line}: ${problem.files[0].message}` : problem.detail}</UserText>
         </span>
@@ -66,7 +66,7 @@ function SourceLine({ source: { name, state } }: { source: Source }) {
         <Ago at={problem.since} />
       </span>
       <span className="line-action">
-        <Pressed>Look</Pressed>
+        <Pressed>View</Pressed>
       </span>
     </li>
   )
@@ -119,7 +119,7 @@ function WaitingLine({ run, why }: { run: Session; why: Why | undefined }) {
           <OpenHolder lock={lock} />
         ) : (
           <Link to="/workers" className="button small">
-            See workers
+            View workers
           </Link>
         )
       }
@@ -131,8 +131,8 @@ function WaitingLine({ run, why }: { run: Session; why: Why | undefined }) {
 
 /** Why no worker takes it: what most of them say. */
 function reasonOf(why: Why | undefined): string {
-  if (!why) return 'Waits for a worker'
+  if (!why) return 'Waiting for a worker'
   const said = why.workers.filter((w) => !w.fits).map((w) => `${w.worker_id} ${w.detail ?? w.rule ?? w.state}`)
-  if (said.length === 0) return why.workers.length === 0 ? 'No worker is registered for it' : `Waits for ${why.waiting_for}`
-  return `No worker is free: ${said[0]}${said.length > 1 ? `, and ${said.length - 1} more` : ''}`
+  if (said.length === 0) return why.workers.length === 0 ? 'No worker is registered for this run' : `Waiting for ${why.waiting_for}`
+  return `No worker is available: ${said[0]}${said.length > 1 ? `, and ${said.length - 1} more` : ''}`
 }

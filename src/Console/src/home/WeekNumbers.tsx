@@ -50,9 +50,9 @@ export function WeekNumbers() {
           <dd>{week ? <Link to="/executions">{`${week.runs.toLocaleString('en')}${counts.complete ? '' : '+'}`}</Link> : '…'}</dd>
         </div>
         <div>
-          <dt>Succeeded</dt>
+          <dt>Success rate</dt>
           <dd title={week && `${week.completed} completed, ${week.failed} failed`}>
-            {week ? (week.success === null ? '–' : `${week.success} %`) : '…'}
+            {week ? (week.success === null ? '–' : `${week.success}%`) : '…'}
             {!!week?.failed && (
               <Link to="/executions" search={{ state: 'failed' }} className="small">
                 {week.failed.toLocaleString('en')} failed
@@ -62,12 +62,12 @@ export function WeekNumbers() {
         </div>
         <div>
           <dt>Median duration</dt>
-          <dd title={`Of the last ${sampled} completed runs, without the time in the queue`}>{median == null ? '–' : duration(median)}</dd>
+          <dd title={`Based on the last ${sampled} completed runs, excluding time in the queue`}>{median == null ? '–' : duration(median)}</dd>
         </div>
         <div>
-          <dt>Free worker slots now</dt>
+          <dt>Free worker slots</dt>
           <dd className={workers && free === 0 ? 'tone-bad' : ''}>
-            {workers ? <Link to="/workers">{all === 0 ? 'no worker' : free}</Link> : '…'}
+            {workers ? <Link to="/workers">{all === 0 ? 'no workers' : free}</Link> : '…'}
             {all > 0 && <span className="small muted">of {all}</span>}
           </dd>
         </div>

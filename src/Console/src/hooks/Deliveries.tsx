@@ -23,7 +23,7 @@ export function Deliveries({ name, onTry }: { name: string; onTry: (body: string
       {found.isPending && <p className="empty">Loading…</p>}
       {found.error && <p className="inside tone-bad">{found.error.message}</p>}
       {found.data && items.length === 0 && (
-        <p className="inside muted">Nothing was delivered yet. Deliveries without a good secret stand in the audit log only.</p>
+        <p className="inside muted">No deliveries yet. Deliveries with an invalid secret appear only in the audit log.</p>
       )}
       <ul className="hook-deliveries">
         {items.map((d) => (
@@ -34,17 +34,17 @@ export function Deliveries({ name, onTry }: { name: string; onTry: (body: string
               <span className="grow" />
               {d.body && (
                 <details>
-                  <summary>Body</summary>
+                  <summary>Payload</summary>
                   <pre className="mono">
                     <Visible>{d.body}</Visible>
                   </pre>
                   <button type="button" className="button small" onClick={() => onTry(d.body ?? '')}>
-                    Try it again
+                    Test this payload
                   </button>
                 </details>
               )}
             </div>
-            {d.alerts.length === 0 && <p className="muted">About no alert</p>}
+            {d.alerts.length === 0 && <p className="muted">This delivery contained no alerts</p>}
             {d.alerts.slice(0, 5).map((a) => (
               <AlertRow key={a.fingerprint} alert={a} />
             ))}
@@ -65,7 +65,7 @@ const countsText = (delivery: HookDelivery): string =>
   delivery.counts.map((c) => `${c.count} ${lookOf(outcomes, c.outcome).word.toLowerCase()}`).join(', ')
 
 const reason = (alert: DeliveredAlert): string =>
-  [alert.rule && `rule ${alert.rule}`, alert.also_fits.length > 0 && `also fits ${alert.also_fits.join(', ')}`, alert.detail]
+  [alert.rule && `rule ${alert.rule}`, alert.also_fits.length > 0 && `also matches ${alert.also_fits.join(', ')}`, alert.detail]
     .filter(Boolean)
     .join('; ')
 

@@ -40,16 +40,16 @@ export function HookDetail({ name }: { name: string }) {
   const replaceSecret = async () => setSaved(await post('/api/v1/hooks/{id}/secret', { params, body: {} }))
   const replace = () =>
     confirm({
-      title: 'Replace the secret?',
-      effect: 'The old one is refused at once: deliveries fail until the source has the new one.',
-      verb: 'Replace',
+      title: 'Rotate the secret?',
+      effect: 'The old secret stops working immediately. Deliveries fail until you configure the new secret in the provider.',
+      verb: 'Rotate',
       needsReason: false,
       run: replaceSecret,
     })
   const askToDrop = () =>
     confirm({
       title: `Remove ${name}?`,
-      effect: 'Its address takes no more deliveries, and their record is deleted. Its runs go on.',
+      effect: 'The webhook URL stops accepting deliveries, and its delivery history is deleted. Active runs continue.',
       verb: 'Remove',
       danger: true,
       needsReason: false,
@@ -59,16 +59,16 @@ export function HookDetail({ name }: { name: string }) {
     <ThingPage
       name={name}
       found={found}
-      up={<Link to="/hooks">Hooks</Link>}
+      up={<Link to="/hooks">Webhooks</Link>}
       marks={(hook) => <Chip>{kinds[hook.kind] ?? hook.kind}</Chip>}
       actions={() =>
         me.can('admin') && (
           <div className="row wrap">
             <button type="button" className="button" onClick={() => setChanging(true)}>
-              Change
+              Edit
             </button>
             <button type="button" className="button" onClick={replace}>
-              New secret
+              Rotate secret
             </button>
             <button type="button" className="button danger" onClick={askToDrop}>
               Remove
@@ -83,7 +83,7 @@ export function HookDetail({ name }: { name: string }) {
           <section className="panel" aria-label="Rules">
             <header>
               <h2>Rules</h2>
-              <span className="muted small">The first one that fits an alert counts</span>
+              <span className="muted small">The first matching rule applies</span>
             </header>
             <ol className="hook-rules inside">
               {hook.rules.map((r) => (
@@ -107,19 +107,19 @@ function Facts({ hook }: { hook: Hook }) {
   return (
     <section className="panel" aria-label="Details">
       <dl className="facts inside">
-        <dt>Address</dt>
+        <dt>URL</dt>
         <dd className="mono hook-address">
-          {url} <Copy text={url} label="Copy the address" />
+          {url} <Copy text={url} label="Copy URL" />
         </dd>
         <dt>Limits</dt>
         <dd>
-          {hook.starts_per_minute} starts a minute, {hook.live_runs} live runs
+          {hook.starts_per_minute} runs per minute, {hook.live_runs} active runs
         </dd>
-        <dt>Runs for</dt>
+        <dt>Owner</dt>
         <dd>
-          <UserText>{hook.owner}</UserText>, who cannot approve them
+          <UserText>{hook.owner}</UserText> (cannot approve this webhook’s runs)
         </dd>
-        <dt>Changed</dt>
+        <dt>Updated</dt>
         <dd>
           <Ago at={hook.updated_at} /> by <UserText>{hook.updated_by}</UserText>
         </dd>
@@ -152,7 +152,7 @@ function Rule({ rule }: { rule: HookRule }) {
         </dd>
         <dt>Runbook</dt>
         <dd className={rule.runbook ? 'mono' : 'muted'}>
-          <Visible>{rule.runbook ?? 'by the ticket'}</Visible>
+          <Visible>{rule.runbook ?? 'selected by ticket ID'}</Visible>
           {rule.environment_profile && <Visible>{`, ${rule.environment_profile}`}</Visible>} <Unstartable why={whyOf(rule.runbook)} />
         </dd>
         {inputs.length > 0 && (
@@ -165,8 +165,8 @@ function Rule({ rule }: { rule: HookRule }) {
         )}
         {rule.on_resolved === 'cancel' && (
           <>
-            <dt>Resolved</dt>
-            <dd>cancels a run that still waits</dd>
+            <dt>When resolved</dt>
+            <dd>cancel the run if it is still waiting</dd>
           </>
         )}
       </dl>

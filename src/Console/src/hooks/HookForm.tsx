@@ -59,7 +59,7 @@ export function HookForm({ hook, onClose, onDone }: { hook?: Hook; onClose: () =
   )
   return (
     <FormDialog
-      title={hook ? `Change ${hook.name}` : 'Add a hook'}
+      title={hook ? `Edit ${hook.name}` : 'Add webhook'}
       verb={hook ? 'Save' : 'Add'}
       isReady={fields.name.trim() !== ''}
       problem={null}
@@ -68,10 +68,10 @@ export function HookForm({ hook, onClose, onDone }: { hook?: Hook; onClose: () =
       onClose={onClose}
     >
       {!hook && field('name', 'Name', { mono: true, first: true })}
-      {!hook && field('kind', 'Source', { choices: Object.entries(kinds) })}
-      {field('rules', 'Rules', { lines: 14, hint: 'A JSON list, tried in order. {{/labels/…}} takes a value of the alert.' })}
-      {field('starts_per_minute', 'Most starts a minute')}
-      {field('live_runs', 'Most live runs')}
+      {!hook && field('kind', 'Provider', { choices: Object.entries(kinds) })}
+      {field('rules', 'Rules', { lines: 14, hint: 'A JSON array of rules, evaluated in order. Use {{/labels/…}} to insert a value from the alert.' })}
+      {field('starts_per_minute', 'Max runs per minute')}
+      {field('live_runs', 'Max active runs')}
     </FormDialog>
   )
 }
@@ -80,7 +80,7 @@ function rulesOf(text: string): HookRequest['rules'] {
   try {
     return JSON.parse(text) as HookRequest['rules']
   } catch (e) {
-    throw new Problem(400, { errors: { rules: [`This is no JSON: ${(e as Error).message}`] } })
+    throw new Problem(400, { errors: { rules: [`Invalid JSON: ${(e as Error).message}`] } })
   }
 }
 

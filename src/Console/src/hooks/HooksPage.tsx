@@ -28,17 +28,17 @@ function Hooks() {
   const hooks = usePages(['hooks'], (cursor, signal) => get('/api/v1/hooks', { params: { query: { limit: 100, cursor } }, signal }))
   return (
     <ListPage
-      title="Hooks"
+      title="Webhooks"
       list={hooks}
       tools={
         me.can('admin') && (
-          <Add text="Add a hook" form={(close) => <HookForm onClose={close} onDone={(hook) => void navigate({ to: '/hooks', search: { name: hook.name } })} />} />
+          <Add text="Add webhook" form={(close) => <HookForm onClose={close} onDone={(hook) => void navigate({ to: '/hooks', search: { name: hook.name } })} />} />
         )
       }
       table={(items) => <HookTable hooks={items} />}
       empty={
-        <Empty icon="hooks" title="There are no hooks">
-          <p>A hook lets alerts of Alertmanager, Grafana, PagerDuty and others start runs.</p>
+        <Empty icon="hooks" title="No webhooks">
+          <p>Use a webhook to start runs from alerts sent by Alertmanager, Grafana, PagerDuty and other providers.</p>
         </Empty>
       }
     />
@@ -65,9 +65,9 @@ function HookTable({ hooks }: { hooks: Hook[] }) {
         </>
       ),
     },
-    { name: 'Source', cell: (h) => kinds[h.kind] ?? h.kind },
+    { name: 'Provider', cell: (h) => kinds[h.kind] ?? h.kind },
     { name: 'Rules', className: 'desk', cell: (h) => h.rules.map((r) => r.name).join(', ') },
-    { name: 'Changed', className: 'wide', look: 'muted', cell: (h) => <><Ago at={h.updated_at} /> by <UserText>{h.updated_by}</UserText></> },
+    { name: 'Updated', className: 'wide', look: 'muted', cell: (h) => <><Ago at={h.updated_at} /> by <UserText>{h.updated_by}</UserText></> },
   ]
   return <Table kind="hook" id={(h) => h.name} rows={hooks} columns={columns} className="rows" />
 }

@@ -9,7 +9,7 @@ export function SecretDialog({ saved, onClose }: { saved: SavedHook; onClose: ()
   const url = location.origin + at(saved.hook.path ?? '')
   return (
     <Dialog
-      title={`Set up the source of ${saved.hook.name}`}
+      title={`Configure the provider for ${saved.hook.name}`}
       onClose={onClose}
       footer={
         <button type="button" className="button primary" onClick={onClose}>
@@ -18,19 +18,19 @@ export function SecretDialog({ saved, onClose }: { saved: SavedHook; onClose: ()
       }
     >
       <dl className="facts">
-        <dt>Address</dt>
+        <dt>URL</dt>
         <dd className="mono hook-address">
-          {url} <Copy text={url} label="Copy the address" />
+          {url} <Copy text={url} label="Copy URL" />
         </dd>
         <dt>Secret</dt>
         <dd className="mono hook-address">
-          {saved.secret} <Copy text={saved.secret ?? ''} label="Copy the secret" />
+          {saved.secret} <Copy text={saved.secret ?? ''} label="Copy secret" />
         </dd>
       </dl>
       <Note tone="wait" icon="info">
         {saved.hook.kind === 'pagerduty'
-          ? `PagerDuty makes a secret of its own: store it with cavra hook secret ${saved.hook.name} --from FILE.`
-          : 'The secret is shown this once.'}
+          ? `PagerDuty generates its own secret. To save it, run: cavra hook secret ${saved.hook.name} --from FILE`
+          : 'Copy the secret now. It will not be shown again.'}
       </Note>
     </Dialog>
   )

@@ -15,13 +15,13 @@ export function TryDelivery({ name, body }: { name: string; body: string }) {
   const tried = useMutation({ mutationFn: () => post('/api/v1/hooks/{id}/test', { params: { path: { id: name } }, ...asItIs(text, 'application/json') }) })
   const [trial, problem] = [tried.data, tried.error?.message]
   return (
-    <section className="panel" aria-label="Try a delivery" ref={body ? (section) => section?.scrollIntoView({ block: 'nearest' }) : undefined}>
+    <section className="panel" aria-label="Test a delivery" ref={body ? (section) => section?.scrollIntoView({ block: 'nearest' }) : undefined}>
       <header>
-        <h2>Try a delivery</h2>
+        <h2>Test a delivery</h2>
       </header>
       <div className="inside stack">
         <div className="field">
-          <label htmlFor={id}>Body, as the source sends it</label>
+          <label htmlFor={id}>Payload, as sent by the provider</label>
           <textarea
             id={id}
             className="input mono"
@@ -33,17 +33,17 @@ export function TryDelivery({ name, body }: { name: string; body: string }) {
             onChange={(e) => setText(e.target.value)}
           />
           <span id={`${id}-hint`} role="status" className={problem ? 'wrong' : 'hint'}>
-            {problem ?? 'Nothing is started.'}
+            {problem ?? 'Testing does not start a run.'}
           </span>
         </div>
         <div>
           <button type="button" className="button" disabled={tried.isPending || text.trim() === ''} onClick={() => tried.mutate()}>
-            {tried.isPending ? 'Trying…' : 'Try'}
+            {tried.isPending ? 'Testing…' : 'Test'}
           </button>
         </div>
         {trial && (
           <div role="status">
-            {trial.count === 0 && <p className="muted">It is about no alert.</p>}
+            {trial.count === 0 && <p className="muted">The payload contains no alerts.</p>}
             {trial.alerts.map((a) => (
               <div key={a.fingerprint} className="hook-alert">
                 <Mark look={a.outcome === 'started' ? { word: 'Would start', icon: 'running', tone: 'run' } : lookOf(outcomes, a.outcome)} />
@@ -56,13 +56,13 @@ export function TryDelivery({ name, body }: { name: string; body: string }) {
                     .filter((r) => !r.fits)
                     .map((r) => (
                       <div key={r.rule} className="small muted">
-                        <Visible>{`rule ${r.rule} does not fit: ${r.detail ?? ''}`}</Visible>
+                        <Visible>{`rule ${r.rule} does not match: ${r.detail ?? ''}`}</Visible>
                       </div>
                     ))}
                 </div>
               </div>
             ))}
-            {trial.count > trial.alerts.length && <p className="small muted">{trial.count} alerts in all; these are the first.</p>}
+            {trial.count > trial.alerts.length && <p className="small muted">Showing the first {trial.alerts.length} of {trial.count} alerts.</p>}
           </div>
         )}
       </div>
@@ -78,7 +78,7 @@ function described(alert: TriedAlert): string {
     alert.runbook_id,
     alert.environment_profile,
     inputs.join(', '),
-    alert.approvals > 0 && (alert.approvals === 1 ? 'one approval' : `${alert.approvals} approvals`),
+    alert.approvals > 0 && (alert.approvals === 1 ? '1 approval' : `${alert.approvals} approvals`),
     alert.detail,
   ]
     .filter(Boolean)

@@ -20,10 +20,10 @@ export function Waiting({ name }: { name: string }) {
     await queries.invalidateQueries({ queryKey: ['hook', name] })
   }
   return (
-    <section className="panel" aria-label="Waiting alerts">
+    <section className="panel" aria-label="Queued alerts">
       <header>
-        <h2>Waiting</h2>
-        <span className="muted small">Held back by the limits; they start in this order</span>
+        <h2>Queued alerts</h2>
+        <span className="muted small">Delayed by this webhook’s limits. Their runs start in this order.</span>
         <span className="grow" />
         {me.can('admin') && (
           <button
@@ -31,16 +31,16 @@ export function Waiting({ name }: { name: string }) {
             className="button small danger"
             onClick={() =>
               confirm({
-                title: 'Drop all waiting alerts?',
-                effect: 'Nothing of them starts. The source may deliver them again.',
-                verb: 'Drop',
+                title: 'Discard all queued alerts?',
+                effect: 'No runs are started for these alerts. The provider may send them again.',
+                verb: 'Discard',
                 danger: true,
                 needsReason: false,
                 run: drop,
               })
             }
           >
-            Drop all
+            Discard all
           </button>
         )}
       </header>

@@ -13,20 +13,20 @@ export function HostAccess({ host }: { host: Host }) {
   const accounts = useQuery({ queryKey: ['accounts', 'all'], queryFn: ({ signal }) => get('/api/v1/accounts', { params: { query: { limit: 200 } }, signal }) }).data?.items ?? []
   const programs = accounts.filter((a) => a.enabled && a.roles.includes('operator') && (a.environments.length === 0 || a.environments.includes(host.environment)))
   return (
-    <section className="panel" aria-label="Who may reach it">
+    <section className="panel" aria-label="Access">
       <header>
-        <h2 className="grow">Who may reach it</h2>
-        <span className="small muted">by runs, under policy and approvals</span>
+        <h2 className="grow">Access</h2>
+        <span className="small muted">through runs, subject to policy and approvals</span>
       </header>
       <dl className="facts inside">
         <dt>
           <Link to="/people">Operators</Link>
         </dt>
         <dd>
-          {people.length > 0 ? <People names={people.slice(0, most).map((p) => p.name)} /> : <span className="muted">nobody</span>}
+          {people.length > 0 ? <People names={people.slice(0, most).map((p) => p.name)} /> : <span className="muted">none</span>}
           {people.length > most && ` and ${people.length - most} more`}
         </dd>
-        <dt>Programs and agents</dt>
+        <dt>Service accounts</dt>
         <dd>
           {programs.length === 0 && <span className="muted">none</span>}
           {programs.slice(0, most).map((a) => (
@@ -34,7 +34,7 @@ export function HostAccess({ host }: { host: Host }) {
               <Link to="/accounts" search={{ name: a.name }}>
                 {a.name}
               </Link>
-              <span className="muted">{a.runbooks.length > 0 ? `: ${a.runbooks.join(', ')}` : ': every runbook'}</span>
+              <span className="muted">{a.runbooks.length > 0 ? `: ${a.runbooks.join(', ')}` : ': all runbooks'}</span>
             </div>
           ))}
         </dd>

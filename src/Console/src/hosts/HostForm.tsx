@@ -14,18 +14,18 @@ interface Entry {
 }
 
 const entries: readonly Entry[] = [
-  { name: 'environment', label: 'Environment', hint: 'Only runs of this environment may act on it', choices: environments.map((e) => [e, e]) },
-  { name: 'address', label: 'Address (optional)', hint: 'Host name or IP address; the name when empty' },
-  { name: 'user', label: 'User', hint: 'The account that logs in' },
+  { name: 'environment', label: 'Environment', hint: 'Only runs in this environment can use the host', choices: environments.map((e) => [e, e]) },
+  { name: 'address', label: 'Address (optional)', hint: 'Hostname or IP address (default: the host’s name)' },
+  { name: 'user', label: 'User', hint: 'SSH login user' },
   { name: 'port', label: 'Port' },
-  { name: 'key_credential', label: 'Key', hint: 'Id of the credential that holds the private key. Without one no step can log in' },
-  { name: 'certificate', label: 'Login by certificate', hint: 'In place of the key: good for minutes and the approved script alone. See cavra host ca', choices: ['no', 'yes'].map((c) => [c, c]) },
-  { name: 'login_from', label: 'Certificates count from (optional)', hint: 'Addresses that the host sees, such as 192.0.2.7,198.51.100.0/24' },
-  { name: 'jump_host', label: 'Jump host (optional)', hint: 'Another host of the inventory to connect through' },
-  { name: 'become_method', label: 'Other accounts', hint: 'How steps with become act as root or another account there', choices: ['sudo', 'doas'].map((m) => [m, m]) },
-  { name: 'become_credential', label: 'Password for sudo (optional)', hint: 'Id of the credential that holds it, where sudo asks for one' },
-  { name: 'labels', label: 'Labels (optional)', hint: 'One a line, as role=web. Runbooks select hosts by them', lines: true },
-  { name: 'host_keys', label: 'Host keys', hint: 'One a line, as in known_hosts. Without one no step connects; cavra host scan asks the host for them', lines: true },
+  { name: 'key_credential', label: 'SSH key', hint: 'ID of the credential that holds the private key. Steps need a key or a certificate to log in.' },
+  { name: 'certificate', label: 'Log in with a certificate', hint: 'Replaces the key with a certificate that is valid for a few minutes and only for the approved script. See cavra host ca.', choices: ['no', 'yes'].map((c) => [c, c]) },
+  { name: 'login_from', label: 'Allowed source addresses (optional)', hint: 'Addresses from which the host accepts certificates, e.g. 192.0.2.7,198.51.100.0/24' },
+  { name: 'jump_host', label: 'Jump host (optional)', hint: 'Another host in the inventory to connect through' },
+  { name: 'become_method', label: 'Privilege escalation', hint: 'How steps that use become switch to root or another user', choices: ['sudo', 'doas'].map((m) => [m, m]) },
+  { name: 'become_credential', label: 'Sudo password (optional)', hint: 'ID of the credential that holds the password, if sudo requires one' },
+  { name: 'labels', label: 'Labels (optional)', hint: 'One per line, e.g. role=web. Runbooks select hosts by label.', lines: true },
+  { name: 'host_keys', label: 'Host keys', hint: 'One per line, in known_hosts format. Steps cannot connect without a host key. Use cavra host scan to fetch the keys.', lines: true },
 ]
 
 /** Adds a host, or changes the one that is given. What the API refuses is said at its field. */
@@ -45,7 +45,7 @@ export function HostForm({ host, onClose, onDone }: { host?: Host; onClose: () =
   )
   return (
     <FormDialog
-      title={host ? `Change ${host.name}` : 'Add a host'}
+      title={host ? `Edit ${host.name}` : 'Add host'}
       verb={host ? 'Save' : 'Add'}
       isReady={fields.name.trim() !== ''}
       problem={wrong.other}

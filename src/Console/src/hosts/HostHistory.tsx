@@ -20,18 +20,18 @@ export function HostHistory({ name }: { name: string }) {
   )
   const items = steps.data ?? []
   return (
-    <section className="panel" aria-label="What happened here">
+    <section className="panel" aria-label="Activity">
       <header>
-        <h2>What happened here</h2>
-        <span className="small muted grow">in the last 30 days</span>
+        <h2>Activity</h2>
+        <span className="small muted grow">last 30 days</span>
         <label className="row small">
-          <input type="checkbox" checked={failed} onChange={(e) => setFailed(e.target.checked)} /> only failures
+          <input type="checkbox" checked={failed} onChange={(e) => setFailed(e.target.checked)} /> Failures only
         </label>
       </header>
       {steps.isPending && <p className="empty">Loading…</p>}
-      {!steps.isPending && items.length === 0 && <p className="inside muted">{failed ? 'Nothing failed on this host.' : 'No step has run on this host.'}</p>}
+      {!steps.isPending && items.length === 0 && <p className="inside muted">{failed ? 'No steps have failed on this host.' : 'No steps have run on this host.'}</p>}
       {items.length > 0 && <Table id={(s) => `${s.session_id}/${s.step_number}/${s.attempt}`} rows={items} columns={columns} className="rows" label="Steps on this host" />}
-      <More of={steps}>Show older ones</More>
+      <More of={steps}>Show older steps</More>
     </section>
   )
 }
@@ -61,7 +61,7 @@ const columns: Column<HostStep>[] = [
       </>
     ),
   },
-  { name: 'By', className: 'desk', cell: (s) => <UserText>{s.requested_by}</UserText> },
-  { name: 'Took', className: 'number desk', cell: (s) => (s.execution_ms === null ? '–' : duration(s.execution_ms)) },
-  { name: 'When', className: 'number', cell: (s) => <Ago at={s.at} /> },
+  { name: 'Started by', className: 'desk', cell: (s) => <UserText>{s.requested_by}</UserText> },
+  { name: 'Duration', className: 'number desk', cell: (s) => (s.execution_ms === null ? '–' : duration(s.execution_ms)) },
+  { name: 'Time', className: 'number', cell: (s) => <Ago at={s.at} /> },
 ]

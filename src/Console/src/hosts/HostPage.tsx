@@ -48,12 +48,12 @@ export function HostPage() {
         me.can('admin') && (
           <div className="row">
             <button type="button" className="button" onClick={() => setChanging(true)}>
-              Change
+              Edit
             </button>
             <button
               type="button"
               className="button danger"
-              onClick={() => confirm({ title: `Remove ${name}?`, effect: 'No further run can select it. The machine itself is not touched.', verb: 'Remove', danger: true, needsReason: false, run: drop })}
+              onClick={() => confirm({ title: `Remove ${name}?`, effect: 'New runs can no longer select this host. Nothing changes on the machine itself.', verb: 'Remove', danger: true, needsReason: false, run: drop })}
             >
               Remove
             </button>
@@ -95,15 +95,15 @@ function Facts({ host }: { host: Host }) {
           </dd>
         </>
       )}
-      <dt>Key</dt>
+      <dt>SSH key</dt>
       {host.certificate ? (
-        <dd>a certificate for each step{host.login_from && `, from ${host.login_from}`}</dd>
+        <dd>one certificate per step{host.login_from && `, valid from ${host.login_from}`}</dd>
       ) : (
-        <dd className={host.key_credential ? 'mono' : 'muted'}>{host.key_credential ?? 'none: no step can log in'}</dd>
+        <dd className={host.key_credential ? 'mono' : 'muted'}>{host.key_credential ?? 'none (steps cannot log in)'}</dd>
       )}
-      <dt>Other accounts</dt>
+      <dt>Privilege escalation</dt>
       <dd>
-        by {host.become_method}
+        {host.become_method}
         {host.become_credential && (
           <>
             , password in <span className="mono">{host.become_credential}</span>
@@ -117,20 +117,20 @@ function Facts({ host }: { host: Host }) {
             {f} <span className="faint">{host.host_keys[n]?.split(' ')[0]}</span>
           </div>
         ))}
-        {(host.host_keys ?? []).length === 0 && `none: no step connects. cavra host scan ${host.name} asks the host for them`}
+        {(host.host_keys ?? []).length === 0 && `None, so steps cannot connect. To fetch the keys, run: cavra host scan ${host.name}`}
       </dd>
       <dt>Labels</dt>
       <dd>{Object.keys(host.labels ?? {}).length > 0 ? <Labels host={host} /> : <span className="muted">none</span>}</dd>
-      <dt>Source</dt>
+      <dt>Origin</dt>
       <dd>
-        {host.source ? <UserText>{host.source}</UserText> : 'added by hand'}
+        {host.source ? <UserText>{host.source}</UserText> : 'added manually'}
         {host.missing_since && (
           <span className="tone-wait">
-            , which no longer lists it since <Ago at={host.missing_since} />
+            , removed from that inventory <Ago at={host.missing_since} />
           </span>
         )}
       </dd>
-      <dt>Changed</dt>
+      <dt>Updated</dt>
       <dd>
         <Ago at={host.updated_at} /> by <UserText>{host.updated_by}</UserText>
       </dd>

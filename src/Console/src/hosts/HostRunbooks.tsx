@@ -17,9 +17,9 @@ export function HostRunbooks({ host }: { host: Host }) {
     <section className="panel" aria-label="Runbooks">
       <header>
         <h2 className="grow">Runbooks</h2>
-        <span className="small muted">that may act on it</span>
+        <span className="small muted">that can target this host</span>
       </header>
-      {found.items.length === 0 && <p className="inside muted">None selects this host.</p>}
+      {found.items.length === 0 && <p className="inside muted">No runbooks target this host.</p>}
       <ul className="host-runbooks">
         {found.items.map((r) => (
           <li key={r.runbook_id} className="row">

@@ -28,29 +28,29 @@ export function HostsPage() {
       list={hosts}
       tools={
         me.can('admin') && (
-          <Add text="Add a host" form={(close) => <HostForm onClose={close} onDone={(host) => void navigate({ to: '/hosts/$name', params: { name: host.name } })} />} />
+          <Add text="Add host" form={(close) => <HostForm onClose={close} onDone={(host) => void navigate({ to: '/hosts/$name', params: { name: host.name } })} />} />
         )
       }
       above={<Filters labelProblem={hosts.error instanceof Problem ? hosts.error.errors['label']?.join('; ') : undefined} />}
       table={(items) => <Table kind="host" id={(h) => h.name} rows={items} columns={columns} className="rows hosts-table" />}
       empty={
-        <Empty icon="hosts" title={isFiltered ? 'No host fits these filters' : 'The inventory has no hosts'}>
+        <Empty icon="hosts" title={isFiltered ? 'No hosts match these filters' : 'No hosts yet'}>
           {isFiltered ? (
             <Link to="/hosts" className="button">
-              Show all
+              Clear filters
             </Link>
           ) : (
-            <p>Steps act on the hosts listed here, over SSH.</p>
+            <p>Add the hosts that your runbooks connect to over SSH.</p>
           )}
         </Empty>
       }
     >
       {me.can('admin') && (
         <div className="muted small import-hint">
-          <span>Whole inventories (Ansible, ssh config, CSV, JSON) are imported by the command line:</span>
+          <span>To import an inventory (Ansible, SSH config, CSV or JSON), use the CLI:</span>
           <span className="row">
             <code>{importCommand}</code>
-            <Copy text={importCommand} label="Copy the command" />
+            <Copy text={importCommand} label="Copy command" />
           </span>
         </div>
       )}
@@ -65,14 +65,14 @@ function Filters({ labelProblem }: { labelProblem: string | undefined }) {
   return (
     <div className="row wrap">
       <Typed label="Name or address" value={filter.text} onChange={(text) => set({ text })} search />
-      <Typed label="Labels, as role=web" value={filter.label} onChange={(label) => set({ label })} wrong={labelProblem !== undefined} />
+      <Typed label="Labels, e.g. role=web" value={filter.label} onChange={(label) => set({ label })} wrong={labelProblem !== undefined} />
       <select className="input narrow" aria-label="Environment" value={filter.environment ?? ''} onChange={(e) => set({ environment: e.target.value || undefined })}>
         <option value="">All environments</option>
         {['dev', 'staging', 'prod'].map((e) => (
           <option key={e}>{e}</option>
         ))}
       </select>
-      <button type="button" className="button" aria-pressed={filter.missing === 'true'} title="Only hosts that their source no longer lists" onClick={() => set({ missing: filter.missing === 'true' ? undefined : 'true' })}>
+      <button type="button" className="button" aria-pressed={filter.missing === 'true'} title="Show only hosts that were removed from their original inventory" onClick={() => set({ missing: filter.missing === 'true' ? undefined : 'true' })}>
         Missing
       </button>
       {labelProblem && (
@@ -99,7 +99,7 @@ const columns: Column<Host>[] = [
   { name: 'Address', className: 'desk', look: 'mono', cell: (h) => h.address },
   { name: 'Environment', cell: (h) => <Environment name={h.environment} /> },
   { name: 'Labels', className: 'wide', cell: (h) => <Labels host={h} /> },
-  { name: 'Source', className: 'wide', look: 'muted', cell: (h) => (h.source ? <Visible>{h.source}</Visible> : 'by hand') },
+  { name: 'Origin', className: 'wide', look: 'muted', cell: (h) => (h.source ? <Visible>{h.source}</Visible> : 'manual') },
 ]
 
 /** Why no step acts on it, if none does. */
@@ -107,17 +107,17 @@ export function Warnings({ host }: { host: Host }) {
   return (
     <>
       {host.missing_since && (
-        <Chip tone="wait" icon="unknown" title="Its source no longer lists it: no step acts on it">
+        <Chip tone="wait" icon="unknown" title="This host was removed from its original inventory, so steps no longer run on it">
           missing
         </Chip>
       )}
       {!host.key_credential && !host.certificate && (
-        <Chip tone="wait" icon="waiting" title="Without a key no step can log in">
+        <Chip tone="wait" icon="waiting" title="Steps cannot log in without an SSH key">
           no key
         </Chip>
       )}
       {(host.host_keys ?? []).length === 0 && (
-        <Chip tone="wait" icon="waiting" title="Without a host key no step connects to it">
+        <Chip tone="wait" icon="waiting" title="Steps cannot connect without a host key">
           no host key
         </Chip>
       )}

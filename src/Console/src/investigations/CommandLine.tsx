@@ -2,7 +2,7 @@ import { useState } from 'react'
 import { Problem } from '../api/request'
 import { Icon } from '../design/Icon'
 import { Wrong } from '../design/Mark'
-import { outlookOf } from './outlook'
+import { outlookOf, runLabel } from './outlook'
 import { type HandCommand, useActing, useOutlook } from './useInvestigation'
 
 export interface Typed {
@@ -63,12 +63,12 @@ export function CommandLine({ id, typed, onType }: Props) {
             }}
           />
           <button type="submit" className={`button ${changes ? 'danger' : 'primary'}`} disabled={!isReady}>
-            {changes ? 'Change' : 'Look'}
+            {runLabel(isEmpty ? undefined : outlook)}
           </button>
         </div>
-        {(changes || typed.rollback) && <input className="input mono" aria-label="What undoes it" placeholder="what undoes it" autoComplete="off" spellCheck={false} {...field('rollback')} />}
+        {(changes || typed.rollback) && <input className="input mono" aria-label="Rollback command" placeholder="Rollback command" autoComplete="off" spellCheck={false} {...field('rollback')} />}
         <p className={`small ${isEmpty ? 'faint' : `tone-${problem ? 'bad' : (outlook?.tone ?? 'calm')}`}`} role="status">
-          {isEmpty ? 'Each command stands alone. Enter runs it, Shift+Enter begins another line.' : (problem ?? (outlook && plan.isOf ? outlook.words : 'Looking…'))}
+          {isEmpty ? 'Each command runs independently. Press Enter to run it, or Shift+Enter for a new line.' : (problem ?? (outlook && plan.isOf ? outlook.words : 'Checking…'))}
         </p>
         <Wrong>{run.error?.message}</Wrong>
       </form>
@@ -80,9 +80,9 @@ export function CommandLine({ id, typed, onType }: Props) {
         }}
       >
         <Icon name="comment" />
-        <input className="input grow" aria-label="Comment" placeholder="Say what you found" maxLength={4000} value={words} onChange={(e) => setWords(e.target.value)} />
+        <input className="input grow" aria-label="Comment" placeholder="Describe what you found" maxLength={4000} value={words} onChange={(e) => setWords(e.target.value)} />
         <button type="submit" className="button" disabled={!words.trim() || say.isPending}>
-          Say
+          Comment
         </button>
       </form>
     </section>

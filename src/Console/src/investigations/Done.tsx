@@ -34,11 +34,11 @@ export function Done({ id }: { id: number }) {
       })),
   ].sort((a, b) => a.at.localeCompare(b.at))
   return (
-    <section className="panel" aria-label="What was done">
+    <section className="panel" aria-label="Activity">
       <header>
-        <h2>What was done</h2>
+        <h2>Activity</h2>
       </header>
-      {entries.length === 0 && <p className="inside muted">Nothing yet. Begin below: a command that only reads asks nobody.</p>}
+      {entries.length === 0 && <p className="inside muted">No activity yet. Enter a command below to get started.</p>}
       <ol className="done">
         {entries.map(({ at, key, entry }) => (
           <li key={key}>

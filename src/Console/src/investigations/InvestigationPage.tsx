@@ -53,11 +53,11 @@ export function InvestigationPage() {
       actions={(i) => (
         <div className="row">
           <button type="button" className="button" onClick={() => evidence.mutate()} disabled={evidence.isPending}>
-            Save evidence
+            Download evidence
           </button>
           {me.can('admin') && (
             <button type="button" className="button" onClick={() => void draft()}>
-              Make a runbook
+              Create runbook
             </button>
           )}
           {!i.closed_at && me.can('operator') && (
@@ -67,7 +67,7 @@ export function InvestigationPage() {
               onClick={() =>
                 confirm({
                   title: `Close ${i.ticket_id}?`,
-                  effect: 'What was done stays. To go on, somebody opens another investigation.',
+                  effect: 'The activity history is kept. To run more commands, open a new investigation.',
                   verb: 'Close',
                   run: (outcome) => close.mutateAsync(outcome),
                 })
@@ -91,7 +91,7 @@ export function InvestigationPage() {
             {!i.closed_at && me.can('operator') && <CommandLine id={id} typed={typed} onType={setTyped} />}
           </div>
           {i.page && (
-            <TeamPage id={id} name={i.page_name ?? 'Page'} page={i.page} onTake={(f) => setTyped({ ...typed, command: f.text, hosts: f.hosts.join(' ') || typed.hosts })} />
+            <TeamPage id={id} name={i.page_name ?? 'Markdown runbook'} page={i.page} onTake={(f) => setTyped({ ...typed, command: f.text, hosts: f.hosts.join(' ') || typed.hosts })} />
           )}
         </div>
       )}

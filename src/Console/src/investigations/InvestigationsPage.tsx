@@ -27,9 +27,9 @@ export function InvestigationsPage() {
         </Link>
       ),
     },
-    { name: 'What is wrong', cell: (i) => <UserText>{i.reason ?? ''}</UserText> },
-    { name: 'Where', className: 'desk', cell: (i) => i.environment_profile },
-    { name: 'People', className: 'desk', cell: (i) => <UserText>{i.people.join(', ')}</UserText> },
+    { name: 'Problem', cell: (i) => <UserText>{i.reason ?? ''}</UserText> },
+    { name: 'Environment', className: 'desk', cell: (i) => i.environment_profile },
+    { name: 'Participants', className: 'desk', cell: (i) => <UserText>{i.people.join(', ')}</UserText> },
     { name: 'Opened', cell: (i) => <Ago at={i.opened_at} /> },
     { name: 'State', cell: (i) => <Chip tone={i.closed_at ? 'calm' : 'run'}>{i.closed_at ? 'closed' : 'open'}</Chip> },
   ]
@@ -37,11 +37,11 @@ export function InvestigationsPage() {
     <ListPage
       title="Investigations"
       list={list}
-      tools={me.can('operator') && <Add text="Look into a ticket" form={(close) => <Begin onClose={close} />} />}
+      tools={me.can('operator') && <Add text="New investigation" form={(close) => <Begin onClose={close} />} />}
       table={(items) => <Table kind="investigation" id={(i) => i.investigation_id} rows={items} columns={columns} className="rows" />}
       empty={
-        <Empty icon="search" title="Nobody looks into anything">
-          <p>For tickets that no runbook fits: commands under the same policy, with their evidence.</p>
+        <Empty icon="search" title="No investigations yet">
+          <p>Open an investigation when no runbook covers a ticket. Your commands follow the same policy and are recorded as evidence.</p>
         </Empty>
       }
     />
@@ -55,23 +55,28 @@ function Begin({ onClose }: { onClose: () => void }) {
   const field = (name: keyof typeof form) => ({ value: form[name], onChange: (value: string) => setForm({ ...form, [name]: value }), problem: problem?.errors[name]?.join(' ') })
   const save = async () => {
     const { page, ...rest } = form
-    const opened = await post('/api/v1/investigations', { body: { ...rest, reason: rest.reason || undefined, ...(page.trim() && { page, page_name: 'Page' }) } })
+    const opened = await post('/api/v1/investigations', { body: { ...rest, reason: rest.reason || undefined, ...(page.trim() && { page, page_name: 'Markdown runbook' }) } })
     await navigate({ to: '/investigations/$id', params: { id: String(opened.investigation_id) } })
   }
   return (
     <FormDialog
-      title="Look into a ticket"
-      verb="Begin"
+      title="New investigation"
+      verb="Open investigation"
       isReady={form.ticket_id.trim() !== ''}
       problem={problem && Object.keys(problem.errors).length === 0 ? problem.message : null}
       save={save}
       onRefused={setProblem}
       onClose={onClose}
     >
-      <Field label="Ticket" first hint="Whoever names the same ticket takes part." {...field('ticket_id')} />
-      <Field label="Where commands run" choices={profiles} {...field('environment_profile')} />
-      <Field label="What is wrong" {...field('reason')} />
-      <Field label="A page to work with" lines={6} hint="Paste it from your wiki, in Markdown. Nothing of it runs by itself." {...field('page')} />
+      <Field label="Ticket" first hint="Anyone who enters the same ticket ID joins this investigation." {...field('ticket_id')} />
+      <Field label="Environment profile" choices={profiles} {...field('environment_profile')} />
+      <Field label="Problem" {...field('reason')} />
+      <Field
+        label="Markdown runbook (optional)"
+        lines={6}
+        hint="Paste Markdown from your wiki to use as a guide. Its commands do not run automatically."
+        {...field('page')}
+      />
     </FormDialog>
   )
 }

@@ -4,7 +4,7 @@ import { Markdown } from '../design/Markdown'
 import { UserText } from '../workspace/UserText'
 import { useFindings } from './useInvestigation'
 
-const words: Record<string, string> = { reads: 'only reads', changes: 'may change something', instruction: 'by hand' }
+const words: Record<string, string> = { reads: 'read-only', changes: 'may make changes', instruction: 'manual' }
 
 interface Props {
   id: number
@@ -19,7 +19,7 @@ export function TeamPage({ id, name, page, onTake }: Props) {
   const found = useFindings(id, page).data ?? []
   const commands = found.filter((f) => f.kind === 'reads' || f.kind === 'changes' || f.kind === 'question')
   return (
-    <section className="panel" aria-label="Page">
+    <section className="panel" aria-label="Markdown runbook">
       <header>
         <h2 className="grow">
           <UserText>{name}</UserText>
@@ -31,10 +31,10 @@ export function TeamPage({ id, name, page, onTake }: Props) {
             <li key={f.line} className="row">
               <div className="grow">
                 <Command command={f.text} />
-                <span className="small muted">{[words[f.kind], f.why, f.needs.length > 0 && `needs ${f.needs.join(', ')}`].filter(Boolean).join('; ')}</span>
+                <span className="small muted">{[words[f.kind], f.why, f.needs.length > 0 && `requires ${f.needs.join(', ')}`].filter(Boolean).join('; ')}</span>
               </div>
-              <button type="button" className="button small" onClick={() => onTake(f)} aria-label={`Take ${f.text}`}>
-                Take
+              <button type="button" className="button small" onClick={() => onTake(f)} aria-label={`Use command: ${f.text}`}>
+                Use command
               </button>
             </li>
           ))}

@@ -22,10 +22,17 @@ export function outlookOf(preview: Preview): Outlook {
   const problem = preview.problems[0]
   const lacksRollback = problem?.code === 'rollback_required'
   const common = { looks, lacksRollback, startable: preview.problems.length === 0 && step?.verdict !== 'deny' }
-  if (lacksRollback) return { ...common, words: 'changes something: say what undoes it', tone: 'wait' }
+  if (lacksRollback) return { ...common, words: 'This command makes changes. Enter a rollback command.', tone: 'wait' }
   if (problem) return { ...common, words: problem.detail, tone: 'bad' }
   if (step?.verdict === 'deny') return { ...common, words: step.reason, tone: 'bad' }
-  const does = looks ? 'only reads' : 'may change something'
-  if (!step?.gate || step.gate.automatic) return { ...common, words: `${does}, nobody is asked`, tone: 'ok' }
-  return { ...common, words: `${does}, waits for ${quorumText(step.gate.quorum)}`, tone: 'wait' }
+  const does = looks ? 'Read-only' : 'May make changes'
+  if (!step?.gate || step.gate.automatic) return { ...common, words: `${does}. No approval required.`, tone: 'ok' }
+  return { ...common, words: `${does}. Requires approval: ${quorumText(step.gate.quorum)}.`, tone: 'wait' }
+}
+
+/** The label of the button that runs the command. It promises nothing before the preview has arrived. */
+export function runLabel(outlook: Outlook | undefined): string {
+  if (!outlook?.startable) return 'Run'
+  if (outlook.tone === 'wait') return 'Request approval and run'
+  return outlook.looks ? 'Run (read-only)' : 'Run (may make changes)'
 }

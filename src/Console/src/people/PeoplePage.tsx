@@ -11,10 +11,10 @@ import { UserText } from '../workspace/UserText'
 const route = getRouteApi('/people')
 
 const may: Record<string, string> = {
-  viewer: 'looks at runs',
-  operator: 'starts and steers runs',
-  approver: 'decides approvals',
-  admin: 'changes runbooks, hosts, accounts and settings',
+  viewer: 'views runs',
+  operator: 'starts and manages runs',
+  approver: 'approves or rejects steps',
+  admin: 'manages runbooks, hosts, service accounts and settings',
   auditor: 'reads the audit log',
 }
 
@@ -31,8 +31,8 @@ export function PeoplePage() {
       above={
         <>
           <p className="muted">
-            Everybody who was here within the last 30 days.{' '}
-            {isMapped ? 'To give somebody a role, add the person to one of its groups where you sign in.' : 'A role comes from where you sign in: ask whoever administers it to add the role to the person.'}
+            Users who were active in the last 30 days.{' '}
+            {isMapped ? 'To assign a role, add the user to one of the role’s groups in your identity provider.' : 'Roles come from your identity provider. Ask its administrator to assign a role.'}
           </p>
           <p className="small muted">
             {Object.entries(may).map(([role, words], n) => (
@@ -47,7 +47,7 @@ export function PeoplePage() {
         </>
       }
       table={(items) => <Table kind="person" id={(p) => p.name} rows={items} columns={columns} className="rows" />}
-      empty={<Empty icon="accounts" title={text ? 'Nobody fits' : 'Nobody has signed in yet'} />}
+      empty={<Empty icon="accounts" title={text ? 'No matching users' : 'No users have signed in yet'} />}
     />
   )
 }
@@ -56,7 +56,7 @@ const columns: Column<Person>[] = [
   {
     name: 'Name',
     cell: (p) => (
-      <Link to="/executions" search={{ by: p.name }} title="Runs that this person started" data-row className="row-link">
+      <Link to="/executions" search={{ by: p.name }} title="View runs started by this user" data-row className="row-link">
         <UserText>{p.name}</UserText>
       </Link>
     ),
@@ -65,13 +65,13 @@ const columns: Column<Person>[] = [
     name: 'Roles',
     cell: (p) =>
       p.roles.length === 0 ? (
-        <span className="muted">none: may do nothing</span>
+        <span className="muted">none (no access)</span>
       ) : (
         <ul className="row wrap">
           {p.roles.map((r) => (
             <li key={r.role} className="row">
               <Chip title={may[r.role]}>{r.role}</Chip>
-              {r.through.length > 0 && <span className="small muted">through {r.through.join(', ')}</span>}
+              {r.through.length > 0 && <span className="small muted">via {r.through.join(', ')}</span>}
             </li>
           ))}
         </ul>

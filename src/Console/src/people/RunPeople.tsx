@@ -8,7 +8,7 @@ export function RunPeople({ session }: { session: number }) {
   const [open, setOpen] = useState(false)
   return (
     <details onToggle={(e) => setOpen(e.currentTarget.open)}>
-      <summary>Why not the others?</summary>
+      <summary>Why can’t other users approve?</summary>
       {open && <List session={session} />}
     </details>
   )
@@ -23,7 +23,7 @@ function List({ session }: { session: number }) {
     <ul>
       {others.map((p) => (
         <li key={p.name}>
-          <UserText>{p.name}</UserText> <span className="muted">lacks {p.lacks.findLast((l) => l.startsWith('to decide'))?.replace('to decide: ', '') ?? 'nothing'}</span>
+          <UserText>{p.name}</UserText> <span className="muted">needs {p.lacks.findLast((l) => l.startsWith('to decide'))?.replace('to decide: ', '') ?? 'nothing'}</span>
         </li>
       ))}
     </ul>

@@ -6,7 +6,7 @@ import { around } from './around'
 /** What differs between two texts, with a few lines around each place. */
 export function Changes({ before, after }: { before: string; after: string }) {
   const parts = useMemo(() => around(diff(before, after)), [before, after])
-  if (parts.length === 0) return <p className="muted small">The text says what is in force.</p>
+  if (parts.length === 0) return <p className="muted small">No changes from the active policy.</p>
   return (
     <div className="source proposal-source" tabIndex={0} role="region" aria-label="Changes">
       {parts.map((part, n) => (

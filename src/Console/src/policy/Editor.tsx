@@ -42,13 +42,13 @@ export function Editor({ policy }: { policy: PolicyInForce }) {
   const propose = () =>
     confirm({
       title: 'Propose this policy?',
-      effect: 'The other admins see it with your reason. The policy in force stays until one of them accepts.',
+      effect: 'Other admins see the proposal and your reason. The current policy stays active until one of them accepts it.',
       verb: 'Propose',
       run: async (reason) => {
         await post('/api/v1/policy/proposals', { body: { data: text, reason } })
         await queries.invalidateQueries({ queryKey: ['policy'] })
         draft.discard()
-        toast('ok', 'completed', 'Proposed. Another admin has to accept it.')
+        toast('ok', 'completed', 'Change proposed. A second admin must accept it.')
       },
     })
   const name = policy.file?.split('/').at(-1) ?? 'policy.yaml'
@@ -58,14 +58,14 @@ export function Editor({ policy }: { policy: PolicyInForce }) {
       {isBehind ? (
         <div role="alert">
           <Note tone="wait" icon="waiting">
-            Another policy came into force since you began. Copy what you need from your text, then discard it.
+            The active policy changed while you were editing. Copy anything you want to keep, then discard your draft.
           </Note>
         </div>
       ) : (
         draft.restored && (
           <div role="status">
             <Note>
-              This is your text from <Ago at={draft.restored} />, which was not proposed.
+              Restored your draft from <Ago at={draft.restored} />. It has not been proposed.
             </Note>
           </div>
         )
@@ -78,15 +78,15 @@ export function Editor({ policy }: { policy: PolicyInForce }) {
             {policy.kept === 'file' ? (
               <>
                 <button type="button" className="button primary" disabled={!isReady} onClick={() => save(name, 'application/yaml', text)}>
-                  Save as a file
+                  Download file
                 </button>
                 <button type="button" className="button" disabled={!isReady} onClick={() => save(`${name}.patch`, 'text/x-patch', createTwoFilesPatch(`a/${name}`, `b/${name}`, policy.data, text))}>
-                  Save as a patch
+                  Download patch
                 </button>
               </>
             ) : (
               <button type="button" className="button primary" disabled={!isReady || isBehind} onClick={propose}>
-                Propose the change
+                Propose change
               </button>
             )}
             {isChanged && (
@@ -104,7 +104,7 @@ export function Editor({ policy }: { policy: PolicyInForce }) {
               {d.message}
             </Note>
           ))}
-          <Tabs tabs={helps} value={help} onChange={setHelp} label="Effects" />
+          <Tabs tabs={helps} value={help} onChange={setHelp} label="Impact" />
           <div id="tab-panel" role="tabpanel" aria-labelledby={`tab-${help}`}>
             {help === 'runs' ? <PastRuns text={asked} isReady={isReady} /> : <Changes before={policy.data} after={text} />}
           </div>

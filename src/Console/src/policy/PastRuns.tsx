@@ -10,18 +10,18 @@ import { doubtOf, effectOf, tones } from './words'
 export function PastRuns({ text, isReady }: { text: string; isReady: boolean }) {
   const trial = useTrial(text, isReady)
   const report = trial.data
-  if (!isReady) return <p className="muted small">Past runs are judged when the text is valid and says something else than the policy in force.</p>
+  if (!isReady) return <p className="muted small">Edit the policy to see its impact on past runs. The policy must be valid.</p>
   if (trial.error) return <Note tone="wait">{trial.error.message}</Note>
-  if (!report) return <p className="muted small">Judging the runs of the last 90 days…</p>
+  if (!report) return <p className="muted small">Evaluating runs from the last 90 days…</p>
   return (
     <div className="stack">
       <p className="small muted">
-        {count(report.runs, 'run')} of the last 90 days{!report.complete && ', the oldest ones only'}
-        {report.unknown > 0 && `; of ${report.unknown} too little is known`}
+        Evaluated {count(report.runs, 'run')} from the last 90 days{!report.complete && ' (oldest runs only)'}
+        {report.unknown > 0 && `; not enough data for ${report.unknown}`}
       </p>
       {report.changes.length === 0 && (
         <Note tone="ok" icon="completed">
-          Nothing would have been different.
+          This change would not have affected any of these runs.
         </Note>
       )}
       <ul className="policy-effects">
@@ -31,7 +31,7 @@ export function PastRuns({ text, isReady }: { text: string; isReady: boolean }) 
       </ul>
       {report.doubtful.map((d) => (
         <Note key={d.requirement} tone="wait" icon="waiting">
-          {doubtOf(d)} Is it what you mean?
+          {doubtOf(d)} Check that this is intended.
         </Note>
       ))}
     </div>

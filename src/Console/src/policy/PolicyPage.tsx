@@ -21,7 +21,7 @@ export function PolicyPage() {
       <div className="page-title">
         <h1>Policy</h1>
       </div>
-      {mayRead ? <Policy /> : <Empty icon="approvals" title="Only administrators and auditors read the policy" />}
+      {mayRead ? <Policy /> : <Empty icon="approvals" title="You need the admin or auditor role to view the policy" />}
     </div>
   )
 }
@@ -53,14 +53,15 @@ function Origin({ policy: { kept, file, proposal } }: { policy: PolicyInForce })
   if (kept === 'file')
     return (
       <>
-        This installation keeps its policy in the file <span className="mono">{file}</span> on its hosts. Try a change here, save it, and put it there: hosts follow within a second.
+        This instance reads its policy from <span className="mono">{file}</span> on each server. Test a change here, download it, and copy it to
+        that path. Servers reload the file within a second.
       </>
     )
-  if (!proposal) return <>In force is the policy of this release. An admin proposes a change, and another one accepts it.</>
+  if (!proposal) return <>The default policy is active. To change it, one admin proposes a change and a second admin accepts it.</>
   return (
     <>
-      In force since <Ago at={proposal.decided_at ?? proposal.proposed_at} />: “<UserText>{proposal.reason}</UserText>”, proposed by <UserText>{proposal.proposed_by}</UserText> and accepted
-      by <UserText>{proposal.decided_by ?? ''}</UserText>.
+      Activated <Ago at={proposal.decided_at ?? proposal.proposed_at} />: “<UserText>{proposal.reason}</UserText>”, proposed by{' '}
+      <UserText>{proposal.proposed_by}</UserText> and accepted by <UserText>{proposal.decided_by ?? ''}</UserText>.
     </>
   )
 }

@@ -19,7 +19,7 @@ export function Proposals({ revision }: { revision: string }) {
     <section className="panel" aria-label="Proposed changes">
       <header>
         <h2 className="grow">Proposed changes</h2>
-        <span className="small muted">Another admin than the proposer accepts</span>
+        <span className="small muted">Requires approval from a second admin</span>
       </header>
       <ul className="proposals">
         {open.map((p) => (
@@ -43,9 +43,9 @@ function Proposal({ proposal, isOutdated }: { proposal: PolicyProposal; isOutdat
     await answer.finally(() => queries.invalidateQueries({ queryKey: ['policy'] }))
   }
   const accept = () =>
-    confirm({ title: 'Accept this policy?', effect: 'It is in force on every host within seconds. Runs that start from then on are judged by it.', verb: 'Accept', needsReason: false, run: (notes) => decided(post('/api/v1/policy/proposals/{id}/accept', { params, body: { notes } })) })
+    confirm({ title: 'Accept this policy?', effect: 'The policy becomes active on every server within seconds and applies to all runs that start afterward.', verb: 'Accept', needsReason: false, run: (notes) => decided(post('/api/v1/policy/proposals/{id}/accept', { params, body: { notes } })) })
   const decline = () =>
-    confirm({ title: isMine ? 'Withdraw your proposal?' : 'Decline this policy?', effect: 'The policy in force stays. Your reason is kept with the proposal.', verb: isMine ? 'Withdraw' : 'Decline', danger: true, run: (notes) => decided(post('/api/v1/policy/proposals/{id}/decline', { params, body: { notes } })) })
+    confirm({ title: isMine ? 'Withdraw your proposal?' : 'Reject this policy?', effect: 'The active policy does not change. Your reason is saved with the proposal.', verb: isMine ? 'Withdraw' : 'Reject', danger: true, run: (notes) => decided(post('/api/v1/policy/proposals/{id}/decline', { params, body: { notes } })) })
   return (
     <>
       <div className="row wrap">
@@ -58,7 +58,7 @@ function Proposal({ proposal, isOutdated }: { proposal: PolicyProposal; isOutdat
           </p>
         </div>
         <button type="button" className="button small" aria-expanded={shown} onClick={() => setShown(!shown)}>
-          {shown ? 'Hide the changes' : 'Show the changes'}
+          {shown ? 'Hide changes' : 'Show changes'}
         </button>
         {me.can('admin') && shown && !isMine && !isFromMySource && !isOutdated && (
           <button type="button" className="button small primary" onClick={accept}>
@@ -67,14 +67,14 @@ function Proposal({ proposal, isOutdated }: { proposal: PolicyProposal; isOutdat
         )}
         {me.can('admin') && (shown || isMine) && (
           <button type="button" className="button small" onClick={decline}>
-            {isMine ? 'Withdraw' : 'Decline'}
+            {isMine ? 'Withdraw' : 'Reject'}
           </button>
         )}
       </div>
-      {isFromMySource && <p className="muted">You created or changed this source, so another admin must accept the proposal.</p>}
+      {isFromMySource && <p className="muted">You added or edited the repository that this proposal came from, so another admin must accept it.</p>}
       {isOutdated && (
         <Note tone="wait" icon="waiting">
-          Another policy came into force since. Whoever still wants this change proposes it again.
+          The active policy has changed since this proposal was made. To apply this change, propose it again.
         </Note>
       )}
       {shown && <Texts id={proposal.proposal_id} isTried={me.can('admin') && !isOutdated} />}

@@ -7,7 +7,7 @@ requirements:
   - id: payments
     when: environment == "prod" && hosts.exists(h, h.team == "payments")
     approval: 2 of approver
-    reason: Payments never changes on one person's word
+    reason: Changes to payment hosts require two approvers
 `
 
 interface Props {
@@ -32,7 +32,7 @@ export function Sections({ area, text, onChange }: Props) {
     requestAnimationFrame(() => go(before.split('\n').length + 1))
   }
   return (
-    <nav className="row wrap small" aria-label="Parts of the policy">
+    <nav className="row wrap small" aria-label="Policy sections">
       {sections.map(({ name, line }) => (
         <button key={line} type="button" className="link mono" onClick={() => go(line)}>
           {name}
@@ -40,7 +40,7 @@ export function Sections({ area, text, onChange }: Props) {
       ))}
       {!sections.some((s) => s.name === 'requirements') && (
         <button type="button" className="button small" onClick={add}>
-          Add who must agree, or when nothing changes
+          Add approval rule or change freeze
         </button>
       )}
     </nav>

@@ -10,9 +10,9 @@ export function effectOf({ effect, people }: Pick<PolicyTrialChange, 'effect' | 
     case 'allowed':
       return 'would be allowed'
     case 'nobody':
-      return 'would ask nobody any more'
+      return 'would no longer require approval'
     default:
-      return `would ask ${people === 1 ? 'one person' : `${people} people`}`
+      return `would require ${people === 1 ? '1 approver' : `${people} approvers`}`
   }
 }
 
@@ -20,4 +20,4 @@ export const tones: Record<PolicyTrialChange['effect'], Tone> = { denied: 'bad',
 
 /** A requirement that tells no run from another. */
 export const doubtOf = ({ requirement, held, runs }: PolicyTrialCondition): string =>
-  `The condition of ${requirement} held for ${held === 0 ? 'none' : 'each'} of ${count(runs, 'run')}.`
+  `The condition in ${requirement} matched ${held === 0 ? 'none' : 'all'} of the ${count(runs, 'run')}.`

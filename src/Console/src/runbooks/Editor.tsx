@@ -36,13 +36,13 @@ interface Props {
 }
 
 const helps = [
-  { id: 'plan', label: 'What would run' },
+  { id: 'plan', label: 'Plan' },
   { id: 'fields', label: 'Fields' },
 ] as const
 
 const sides = [
   { id: 'write', label: 'Write' },
-  { id: 'read', label: 'Read' },
+  { id: 'read', label: 'Preview' },
 ] as const
 
 export function Editor({ id, text: stored, digest: newest, origin, onClose }: Props) {
@@ -72,8 +72,8 @@ export function Editor({ id, text: stored, digest: newest, origin, onClose }: Pr
       await Promise.all([queries.invalidateQueries({ queryKey: ['runbook', own] }), queries.invalidateQueries({ queryKey: ['runbooks'] })])
       draft.forget()
       leaving.free()
-      toast('ok', 'completed', answer.unchanged ? 'It says the same as before: no new version.' : `Stored as version ${answer.version}.`)
-      if (answer.used_by?.length) toast('wait', 'info', `Earlier steps of it are still in ${answer.used_by.join(', ')}.`)
+      toast('ok', 'completed', answer.unchanged ? 'No changes to save.' : `Saved as version ${answer.version}.`)
+      if (answer.used_by?.length) toast('wait', 'info', `These runbooks still use steps from an earlier version: ${answer.used_by.join(', ')}.`)
       onClose(own, isTried)
     } catch (e) {
       setProblem((e as Error).message)
@@ -110,17 +110,17 @@ export function Editor({ id, text: stored, digest: newest, origin, onClose }: Pr
         </button>
         {origin ? (
           <button type="button" className="button primary" disabled={!isReady} onClick={() => saveText(`${id}.patch`, 'text/x-patch', patchOf(origin.path, stored, text))}>
-            Download as a patch
+            Download patch
           </button>
         ) : (
           <>
             {me.can('operator') && (
               <button type="button" className="button" disabled={!isReady} onClick={() => void save(true)}>
-                Store and try in dev
+                Save and try in dev
               </button>
             )}
             <button type="button" className="button primary" disabled={!isReady} onClick={() => void save()}>
-              {busy ? 'Storing…' : 'Store as a new version'}
+              {busy ? 'Saving…' : 'Save new version'}
             </button>
           </>
         )}
@@ -128,12 +128,13 @@ export function Editor({ id, text: stored, digest: newest, origin, onClose }: Pr
       {leaving.question}
       {origin && (
         <Note icon="info">
-          It follows <Origin of={origin} />. Change it there: the patch fits <code>git apply</code>, and the next commit brings it.
+          This runbook is synced from <Origin of={origin} />. To change it, download the patch, apply it in the repository
+          with <code>git apply</code>, and commit it.
         </Note>
       )}
       {newest === undefined && (
         <div className="row wrap">
-          <span className="muted">Begin with</span>
+          <span className="muted">Start from a template:</span>
           {templates.map((t) => (
             <button key={t.name} type="button" className="button small" aria-pressed={text === t.text} onClick={() => draft.type(t.text)}>
               {t.name}
@@ -144,7 +145,7 @@ export function Editor({ id, text: stored, digest: newest, origin, onClose }: Pr
       {isBehind ? (
         <div role="alert">
           <Note tone="wait" icon="waiting">
-            Somebody stored another version since you began. Copy what you need from your text, then{' '}
+            Someone saved a new version while you were editing. Copy anything you want to keep, then{' '}
             <button type="button" className="link" onClick={discard}>
               edit the new version
             </button>
@@ -155,9 +156,9 @@ export function Editor({ id, text: stored, digest: newest, origin, onClose }: Pr
         draft.restored && (
           <div role="status">
             <Note icon="info">
-              This is your text from <Ago at={draft.restored} />, which was not stored.{' '}
+              Restored your unsaved draft from <Ago at={draft.restored} />.{' '}
               <button type="button" className="link" onClick={discard}>
-                Discard it
+                Discard draft
               </button>
             </Note>
           </div>
@@ -167,7 +168,7 @@ export function Editor({ id, text: stored, digest: newest, origin, onClose }: Pr
       <div className="editor">
         {isPage(text) ? (
           <div>
-            <Tabs tabs={sides} value={side} onChange={setSide} label="Page" panel="page-panel" />
+            <Tabs tabs={sides} value={side} onChange={setSide} label="Editor mode" panel="page-panel" />
             <div id="page-panel" role="tabpanel" aria-labelledby={`tab-${side}`}>
               {side === 'write' ? (
                 <PageArea {...source} />
@@ -200,7 +201,7 @@ export function Editor({ id, text: stored, digest: newest, origin, onClose }: Pr
             )}
           </div>
           <p className="small faint row">
-            <Icon name="info" size={14} /> Runs under way keep the version they started with.
+            <Icon name="info" size={14} /> Active runs keep the version they started with.
           </p>
         </aside>
       </div>

@@ -49,7 +49,7 @@ export function Overview({ id, text }: { id: string; text: RunbookText }) {
             </p>
           )}
           <label className="field">
-            <span className="label">Approvals and hosts as in</span>
+            <span className="label">Show approvals and hosts for</span>
             <select className="input" value={profile} onChange={(e) => setProfile(e.target.value)}>
               {profiles.map((p) => (
                 <option key={p}>{p}</option>
@@ -78,19 +78,19 @@ function usePlan(id: string, digest: string, profile: string, runbook: RunbookPa
 function About({ id, runbook, text: { uses, origin } }: { id: string; runbook: RunbookParts; text: RunbookText }) {
   return (
     <dl className="facts">
-      <dt>Id</dt>
+      <dt>ID</dt>
       <dd className="mono">{id}</dd>
       <dt>Owner</dt>
-      <dd>{runbook.owner ?? 'nobody'}</dd>
+      <dd>{runbook.owner ?? 'none'}</dd>
       {origin && (
         <>
-          <dt>From</dt>
+          <dt>Repository</dt>
           <dd>
             <Origin of={origin} />
           </dd>
         </>
       )}
-      <dt>For</dt>
+      <dt>Environments</dt>
       <dd className="row wrap">
         {(runbook.environments?.length ? runbook.environments : ['dev', 'staging', 'prod']).map((e) => (
           <Environment key={e} name={e} />
@@ -114,7 +114,7 @@ function About({ id, runbook, text: { uses, origin } }: { id: string; runbook: R
       </dd>
       {runbook.outputs && (
         <>
-          <dt>Gives back</dt>
+          <dt>Outputs</dt>
           <dd className="mono">{Object.keys(runbook.outputs).join(', ')}</dd>
         </>
       )}
@@ -142,7 +142,7 @@ function OverviewStep({ step, planned }: { step: NumberedStep; planned: PreviewS
           {step.blast_radius !== 'low' && <Chip tone={step.blast_radius === 'high' ? 'bad' : 'wait'}>{step.blast_radius} blast radius</Chip>}
           {planned?.verdict === 'deny' && (
             <Chip tone="bad" icon="failed" title={planned.reason}>
-              Policy refuses it
+              Denied by policy
             </Chip>
           )}
         </div>
@@ -156,7 +156,7 @@ function OverviewStep({ step, planned }: { step: NumberedStep; planned: PreviewS
         ) : (
           step.irreversible && (
             <p className="small row tone-bad">
-              <Icon name="noReturn" size={14} /> It cannot be undone
+              <Icon name="noReturn" size={14} /> Cannot be rolled back
             </p>
           )
         )}
@@ -172,12 +172,12 @@ function Approval({ step, planned }: { step: NumberedStep; planned: PreviewStep 
     return (
       <p className="small row tone-wait">
         <Icon name="approvals" size={14} />
-        <span>Needs approval: {asked}</span>
+        <span>Requires approval: {asked}</span>
       </p>
     )
   return (
     <p className="small row muted">
-      <Icon name="approved" size={14} /> {planned ? 'Runs without approval' : 'Approval by the policy of the environment'}
+      <Icon name="approved" size={14} /> {planned ? 'Runs without approval' : 'Approval depends on the environment’s policy'}
     </p>
   )
 }

@@ -14,7 +14,7 @@ export function PageTab({ id, text }: { id: string; text: RunbookText }) {
   const plan = useDraftPlan(id, text.source, profile, true)
   return (
     <div className="page-and-plan">
-      <section className="panel inside" aria-label="Page">
+      <section className="panel inside" aria-label="Markdown runbook">
         <PageView text={text.source} lines={check.lines} plan={plan.data} onStep={setAt} />
       </section>
       <aside>

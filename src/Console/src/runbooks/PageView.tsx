@@ -40,14 +40,14 @@ function StepMark({ number, plan, onStep }: { number: number } & Pick<Props, 'pl
   const [word, tone] = !step
     ? ([null, 'calm'] as const)
     : askedBy(step)
-      ? (['by hand', 'hold'] as const)
+      ? (['manual', 'hold'] as const)
       : step.verdict === 'deny'
         ? (['denied', 'bad'] as const)
         : step.gate && !step.gate.automatic
-          ? (['needs approval', 'wait'] as const)
-          : (['runs by itself', 'ok'] as const)
+          ? (['requires approval', 'wait'] as const)
+          : (['runs automatically', 'ok'] as const)
   return (
-    <button type="button" className="step-link" onClick={() => onStep(number)} title="Show it in the plan">
+    <button type="button" className="step-link" onClick={() => onStep(number)} title="Show this step in the plan">
       <Chip tone={tone}>Step {word ? `${number}: ${word}` : number}</Chip>
     </button>
   )

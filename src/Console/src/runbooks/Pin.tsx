@@ -11,7 +11,7 @@ export function Pin({ id, title, words }: { id: string; title: string; words?: b
       className={`button ${words ? '' : 'quiet small'}`}
       aria-pressed={isPinned}
       aria-label={`Pin ${title}`}
-      title={isPinned ? 'Take it off the first page' : 'Keep it on the first page'}
+      title={isPinned ? 'Unpin from Home' : 'Pin to Home'}
       onClick={() => toggle(id)}
     >
       <Icon name="pin" size={14} /> {words && (isPinned ? 'Pinned' : 'Pin')}

@@ -25,7 +25,7 @@ export function Retire({ runbook }: { runbook: Pick<Runbook, 'runbook_id' | 'tit
           onClick={() =>
             confirm({
               title: `Restore ${runbook.runbook_id}?`,
-              effect: 'It can be started again, and stands in lists.',
+              effect: 'The runbook appears in lists again and can be started.',
               verb: 'Restore',
               needsReason: false,
               run: () => act(post('/api/v1/runbooks/{id}/restore', { params, body: {} })),
@@ -41,7 +41,7 @@ export function Retire({ runbook }: { runbook: Pick<Runbook, 'runbook_id' | 'tit
           onClick={() =>
             confirm({
               title: `Remove ${runbook.runbook_id}?`,
-              effect: 'All its versions go. One that has run cannot be removed: its runs refer to it.',
+              effect: 'All versions are deleted. You cannot remove a runbook that has runs.',
               verb: 'Remove',
               danger: true,
               needsReason: false,
@@ -57,17 +57,17 @@ export function Retire({ runbook }: { runbook: Pick<Runbook, 'runbook_id' | 'tit
     <button
       type="button"
       className="button small"
-      aria-label={`Retire ${runbook.title}`}
+      aria-label={`Archive ${runbook.title}`}
       onClick={() =>
         confirm({
-          title: `Retire ${runbook.runbook_id}?`,
-          effect: 'It starts nothing any more and leaves the lists. Its runs stay. You can restore it.',
-          verb: 'Retire',
+          title: `Archive ${runbook.runbook_id}?`,
+          effect: 'The runbook is hidden from lists and can no longer be started. Its runs are kept, and you can restore it later.',
+          verb: 'Archive',
           run: (reason) => act(post('/api/v1/runbooks/{id}/retire', { params, body: { reason } })),
         })
       }
     >
-      Retire
+      Archive
     </button>
   )
 }

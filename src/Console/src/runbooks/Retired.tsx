@@ -13,15 +13,15 @@ export function useUnstartable(ids: readonly (string | null | undefined)[]): (id
 /** Beside a runbook that starts nothing any more. */
 export const Unstartable = ({ why }: { why: 'retired' | 'missing' | undefined }) =>
   why && (
-    <Chip tone="bad" title={why === 'retired' ? 'A retired runbook starts nothing' : 'There is no such runbook: nothing starts'}>
-      {why}
+    <Chip tone="bad" title={why === 'retired' ? 'Archived runbooks cannot be started' : 'This runbook does not exist, so no runs can start'}>
+      {why === 'retired' ? 'archived' : why}
     </Chip>
   )
 
 /** Who retired a runbook, when and why. */
 export const RetiredBy = ({ retired }: { retired: NonNullable<Runbook['retired']> }) => (
   <>
-    retired <Ago at={retired.at} /> by <UserText>{retired.by}</UserText>
+    archived <Ago at={retired.at} /> by <UserText>{retired.by}</UserText>
     {retired.reason && (
       <>
         : <UserText>{retired.reason}</UserText>

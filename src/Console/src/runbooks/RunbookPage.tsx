@@ -21,7 +21,7 @@ import './runbooks.css'
 
 const route = getRouteApi('/runbooks/$id')
 
-const page = { id: 'page', label: 'Page' } as const
+const page = { id: 'page', label: 'Document' } as const
 
 const others = [
   { id: 'overview', label: 'Overview' },
@@ -83,7 +83,7 @@ export function RunbookPage() {
       </div>
       {retired && (
         <Note tone="wait" icon="info">
-          This runbook starts nothing any more: <RetiredBy retired={retired} />
+          This runbook can no longer be started. It was <RetiredBy retired={retired} />
         </Note>
       )}
       {!retired && <NewerUses text={newest.data} />}

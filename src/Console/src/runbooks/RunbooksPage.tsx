@@ -28,7 +28,7 @@ export function RunbooksPage() {
         <>
           <Typed label="Title, owner or host" value={text} onChange={setText} search />
           <label className="row">
-            <input type="checkbox" checked={retired} onChange={(e) => setRetired(e.target.checked)} /> Retired
+            <input type="checkbox" checked={retired} onChange={(e) => setRetired(e.target.checked)} /> Archived
           </label>
           {me.can('admin') && (
             <Link to="/runbooks/$id" params={{ id: 'rb-new' }} search={{ edit: '1' }} className="button primary">
@@ -39,8 +39,8 @@ export function RunbooksPage() {
       }
       table={(items) => <Table id={(r) => r.runbook_id} rows={items} columns={columns} className="rows" />}
       empty={
-        <Empty icon="runbooks" title={text ? 'No runbook has these words or acts on such a host' : retired ? 'No runbook is retired' : 'There are no runbooks yet'}>
-          {!text && !retired && <p>A runbook is a YAML document: steps as argument lists, how each is taken back, and how much each can harm.</p>}
+        <Empty icon="runbooks" title={text ? 'No runbooks match your search' : retired ? 'No archived runbooks' : 'No runbooks yet'}>
+          {!text && !retired && <p>A runbook is a YAML file that lists steps, each with its command, rollback and blast radius.</p>}
         </Empty>
       }
     />
@@ -65,7 +65,7 @@ const columns: Column<Runbook>[] = [
   { name: 'Owner', className: 'wide', cell: (r) => r.owner && <UserText>{r.owner}</UserText> },
   { name: 'Environments', className: 'wide', cell: (r) => r.environments.join(', ') || 'all' },
   { name: 'Steps', className: 'number', cell: (r) => r.step_count },
-  { name: 'Changed', className: 'number wide', cell: (r) => <><Ago at={r.updated_at} /> <span className="faint">by <UserText>{r.updated_by}</UserText></span></> },
+  { name: 'Updated', className: 'number wide', cell: (r) => <><Ago at={r.updated_at} /> <span className="faint">by <UserText>{r.updated_by}</UserText></span></> },
   { name: <span className="unseen">Actions</span>, look: 'number', cell: (r) => <Actions runbook={r} /> },
 ]
 

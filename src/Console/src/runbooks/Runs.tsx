@@ -27,8 +27,8 @@ export function Runs({ id }: { id: string }) {
   if (statistics.total.runs === 0)
     return (
       <div className="panel">
-        <Empty icon="sessions" title={`No run in the last ${days} days`}>
-          <p>Here you will see how many succeed, how long they take, and which steps fail or vary.</p>
+        <Empty icon="sessions" title={`No runs in the last ${days} days`}>
+          <p>After this runbook runs, you will see its success rate, its durations, and the steps that fail or vary in duration.</p>
         </Empty>
       </div>
     )
@@ -51,16 +51,16 @@ function Numbers({ id, statistics: { total, complete } }: { id: string; statisti
     <section className="panel" aria-label={`Last ${days} days`}>
       <dl className="run-numbers">
         <div>
-          <dt>Runs in {days} days</dt>
+          <dt>Runs in last {days} days</dt>
           <dd>
             <Link to="/executions" search={{ runbook: id }}>{`${total.runs.toLocaleString('en')}${complete ? '' : '+'}`}</Link>
-            {live > 0 && <span className="small muted">{live} now</span>}
+            {live > 0 && <span className="small muted">{live} active</span>}
           </dd>
         </div>
         <div>
-          <dt>Succeeded</dt>
+          <dt>Success rate</dt>
           <dd>
-            {success === null ? '–' : `${success} %`}
+            {success === null ? '–' : `${success}%`}
             {total.failed > 0 && (
               <Link to="/executions" search={{ runbook: id, state: 'failed' }} className="small">
                 {total.failed.toLocaleString('en')} failed
@@ -70,10 +70,12 @@ function Numbers({ id, statistics: { total, complete } }: { id: string; statisti
         </div>
         <div>
           <dt>Median duration</dt>
-          <dd title="From the first step to the end, waiting for people included">{total.median_ms === null ? '–' : duration(total.median_ms)}</dd>
+          <dd title="From the first step to the end of the run, including time spent waiting for users">
+            {total.median_ms === null ? '–' : duration(total.median_ms)}
+          </dd>
         </div>
         <div>
-          <dt>95 % stay below</dt>
+          <dt>p95 duration</dt>
           <dd>{total.p95_ms === null ? '–' : duration(total.p95_ms)}</dd>
         </div>
       </dl>
@@ -98,16 +100,16 @@ function Durations({ runs }: { runs: RunbookStatistics['newest'] }) {
   if (runs.length === 0) return null
   const read = (at: number) => {
     const run = runs[at]!
-    return `#${run.session_id}: ${duration(run.execution_ms)}, ${duration(run.duration_ms)} with waiting`
+    return `#${run.session_id}: ${duration(run.execution_ms)} (${duration(run.duration_ms)} including waits)`
   }
   return (
     <section className="panel" aria-label="Execution time">
       <header>
         <h2 className="grow">Execution time</h2>
-        <span className="small muted">{runs.length === 200 ? 'last 200 runs, ' : ''}without waiting</span>
+        <span className="small muted">{runs.length === 200 ? 'last 200 runs, ' : ''}excluding waits</span>
       </header>
       <div className="inside">
-        <Plot {...plot} summary={`Execution time of ${count(runs.length, 'run')}`} unit={(ms) => duration(ms).replace(/ 00 (s|min)$/, '')} read={read} />
+        <Plot {...plot} summary={`Execution time of ${count(runs.length, 'run')}`} unit={(ms) => duration(ms).replace(/ 00[sm]$/, '')} read={read} />
       </div>
     </section>
   )
@@ -127,13 +129,13 @@ function Days({ statistics }: { statistics: RunbookStatistics }) {
     return `${new Date(day.at).toISOString().slice(0, 10)}: ${count(day.completed + day.failed + day.other, 'run')}, ${day.failed} failed`
   }
   return (
-    <section className="panel" aria-label="Runs a day">
+    <section className="panel" aria-label="Runs per day">
       <header>
-        <h2 className="grow">Runs a day</h2>
-        <span className="small muted">days in UTC</span>
+        <h2 className="grow">Runs per day</h2>
+        <span className="small muted">UTC</span>
       </header>
       <div className="inside">
-        <Plot times={plot.times} series={plot.series} summary={`Runs on each of ${plot.all.length} days`} unit={String} scale="whole" read={read} />
+        <Plot times={plot.times} series={plot.series} summary={`Runs per day over ${plot.all.length} days`} unit={String} scale="whole" read={read} />
       </div>
     </section>
   )
@@ -143,7 +145,7 @@ function Steps({ steps }: { steps: RunbookStatistics['steps'] }) {
   return (
     <section className="panel" aria-label="Steps">
       <header>
-        <h2 className="grow">Steps, those that fail or vary first</h2>
+        <h2 className="grow">Steps (least reliable first)</h2>
       </header>
       <Table id={(s) => `${s.step_number} ${s.name}`} rows={byTrouble(steps)} columns={columns} />
     </section>
@@ -160,8 +162,8 @@ const columns: Column<StepNumbers>[] = [
           <UserText>{s.name}</UserText>
         </bdi>{' '}
         {varies(s) && (
-          <Chip tone="wait" title="One in twenty takes more than three times as long as usual">
-            varies
+          <Chip tone="wait" title="The p95 duration is more than three times the median">
+            duration varies
           </Chip>
         )}
       </>
@@ -173,11 +175,11 @@ const columns: Column<StepNumbers>[] = [
     className: 'number',
     cell: (s) => (
       <>
-        {s.failed > 0 ? <span className="tone-bad nowrap">{`${s.failed} (${Math.ceil((s.failed / s.runs) * 100)} %)`}</span> : '0'}
+        {s.failed > 0 ? <span className="tone-bad nowrap">{`${s.failed} (${Math.ceil((s.failed / s.runs) * 100)}%)`}</span> : '0'}
         {s.retried > 0 && <div className="small muted">{s.retried} retried</div>}
       </>
     ),
   },
   { name: 'Median', className: 'number desk', cell: (s) => (s.median_ms === null ? '–' : duration(s.median_ms)) },
-  { name: '95 % below', className: 'number desk', cell: (s) => (s.p95_ms === null ? '–' : duration(s.p95_ms)) },
+  { name: 'p95', className: 'number desk', cell: (s) => (s.p95_ms === null ? '–' : duration(s.p95_ms)) },
 ]

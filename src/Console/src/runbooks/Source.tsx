@@ -23,7 +23,7 @@ const marks = { same: ' ', added: '+', removed: '−' }
 /** What was changed between two versions, line by line. */
 export function Difference({ before, after }: { before: RunbookText; after: RunbookText }) {
   const lines = useMemo(() => diff(before.source, after.source), [before, after])
-  if (lines.every((l) => l.kind === 'same')) return <p className="empty">Both versions say the same.</p>
+  if (lines.every((l) => l.kind === 'same')) return <p className="empty">These versions are identical.</p>
   return lines.map((line, n) => <DifferentLine key={n} line={line} />)
 }
 

@@ -23,7 +23,7 @@ export const Uses = ({ uses }: { uses: readonly RunbookUse[] }) => (
         <span className="small muted">
           version {u.version}
           {u.newest_version === null && ', removed'}
-          {u.through.length > 0 && ` through ${u.through.join(' and ')}`}
+          {u.through.length > 0 && ` via ${u.through.join(' and ')}`}
         </span>
       </li>
     ))}
@@ -41,7 +41,7 @@ export function NewerUses({ text }: { text: RunbookText }) {
     setBusy(true)
     try {
       const stored = await storeRunbook(text.runbook_id, text.source, text.content_type, text.digest)
-      toast('ok', 'completed', `Stored as version ${stored.version}.`)
+      toast('ok', 'completed', `Saved as version ${stored.version}.`)
     } catch (e) {
       toast('bad', 'failed', (e as Error).message)
     }
@@ -52,17 +52,18 @@ export function NewerUses({ text }: { text: RunbookText }) {
     <Note icon="info">
       {direct.map((u) => (
         <div key={u.runbook_id}>
-          It has the steps of <span className="mono">{u.runbook_id}</span> version {u.version}; version {u.newest_version} is newer.
+          This runbook uses <span className="mono">{u.runbook_id}</span> version {u.version}. Version {u.newest_version} is available.
         </div>
       ))}
       {indirect.map((u) => (
         <div key={[...u.through, u.runbook_id].join()}>
-          <span className="mono">{u.through.at(-1)}</span> has to take version {u.newest_version} of <span className="mono">{u.runbook_id}</span> first.
+          First update <span className="mono">{u.through.at(-1)}</span> to use version {u.newest_version}
+          of <span className="mono">{u.runbook_id}</span>.
         </div>
       ))}
       {direct.length > 0 && me.can('admin') && (
         <button type="button" className="link" disabled={busy} onClick={() => void take()}>
-          Take the newest steps
+          Update to latest versions
         </button>
       )}
     </Note>

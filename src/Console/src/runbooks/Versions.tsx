@@ -49,8 +49,8 @@ export function Versions({ id, newest, version = newest, against = Math.max(1, v
   if (newest === 1)
     return (
       <div className="panel">
-        <Empty icon="runbooks" title="There is only one version">
-          <p>After the next change you see here what was changed, and by whom.</p>
+        <Empty icon="runbooks" title="This runbook has only one version">
+          <p>After the next edit, this tab shows what changed and who changed it.</p>
         </Empty>
       </div>
     )
@@ -62,7 +62,7 @@ export function Versions({ id, newest, version = newest, against = Math.max(1, v
         <Version label="to version" newest={newest} value={version} onChange={(v) => onChange({ version: v })} />
         {after && <Stored version={after} />}
       </div>
-      <section className="panel source" aria-label="Difference" tabIndex={0}>
+      <section className="panel source" aria-label="Changes" tabIndex={0}>
         {before && after ? <Difference before={before} after={after} /> : <p className="empty">Loading…</p>}
       </section>
     </div>

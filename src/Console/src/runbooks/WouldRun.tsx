@@ -29,14 +29,14 @@ export function WouldRun({ plan, profiles, profile, onProfile, isValid, at, onGo
   return (
     <div className="stack would-run" aria-busy={plan.isFetching} ref={place}>
       <label className="row small muted">
-        In
+        Environment profile
         <select className="input narrow" value={profile} onChange={(e) => onProfile(e.target.value)}>
           {profiles.map((p) => (
             <option key={p}>{p}</option>
           ))}
         </select>
       </label>
-      {!isValid && <p className="muted small">The plan follows when the text is valid.</p>}
+      {!isValid && <p className="muted small">The plan appears when the runbook is valid.</p>}
       {isValid && plan.error && (
         <Note tone="wait" icon="waiting">
           {plan.error.message}

@@ -5,7 +5,7 @@ const step = (change: Partial<RunbookStep> = {}): RunbookStep => ({ name: 'A', c
 
 it('numbers steps through all phases', () => {
   const phases = phasesOf({ title: 't', prechecks: [step()], steps: [step(), step()], postchecks: [] })
-  expect(phases.map((p) => [p.title, ...p.steps.map((s) => s.number)])).toEqual([['Checks before', 1], ['Steps', 2, 3]])
+  expect(phases.map((p) => [p.title, ...p.steps.map((s) => s.number)])).toEqual([['Pre-checks', 1], ['Steps', 2, 3]])
 })
 
 it('says who must agree wherever it runs', () => {

@@ -45,7 +45,7 @@ export interface NumberedStep extends RunbookStep {
 export function phasesOf(runbook: RunbookParts): { title: string; steps: NumberedStep[] }[] {
   let number = 0
   const phase = (title: string, steps: RunbookStep[] = []) => ({ title, steps: steps.map((s) => ({ ...s, number: ++number })) })
-  return [phase('Checks before', runbook.prechecks), phase('Steps', runbook.steps), phase('Checks after', runbook.postchecks)].filter((p) => p.steps.length > 0)
+  return [phase('Pre-checks', runbook.prechecks), phase('Steps', runbook.steps), phase('Post-checks', runbook.postchecks)].filter((p) => p.steps.length > 0)
 }
 
 /** What undoes a step, as plans show it: of what a person does, the question. */

@@ -60,7 +60,7 @@ export function useLeaveQuestion(isChanged: boolean, isKept: boolean): { questio
   }
   const question = answer && (
     <Dialog
-      title="Leave without storing?"
+      title="Leave without saving?"
       onClose={() => close(true)}
       footer={
         <>
@@ -75,8 +75,8 @@ export function useLeaveQuestion(isChanged: boolean, isKept: boolean): { questio
     >
       <p className="muted">
         {isKept
-          ? 'Your text stays in this browser tab. It is offered again when you edit it again.'
-          : 'What you changed is lost: this browser keeps no text for later.'}
+          ? 'Your draft is kept in this browser tab and restored the next time you open the editor.'
+          : 'Your changes will be lost, because this browser cannot save drafts.'}
       </p>
     </Dialog>
   )

@@ -11,8 +11,8 @@ export function usersText(usedBy: readonly string[]): string {
   const runbooks = usedBy.filter((u) => u.startsWith('runbook '))
   const starters = usedBy.filter((u) => !u.startsWith('runbook '))
   return [
-    starters.length > 0 && `Still named by ${starters.join(', ')}: what they start is refused.`,
-    runbooks.length > 0 && `Its steps stay in ${runbooks.join(', ')}.`,
+    starters.length > 0 && `Still referenced by ${starters.join(', ')}, which can no longer start it.`,
+    runbooks.length > 0 && `This runbook’s steps are still included in ${runbooks.join(', ')}.`,
   ]
     .filter(Boolean)
     .join(' ')

@@ -35,8 +35,8 @@ export function Coming({ name, body, onProblem }: { name: string; body: BodyOf<'
   }, [text, onProblem])
   return (
     <div className="field coming" aria-live="polite">
-      <span className="label">Next dates</span>
-      {!preview && <p className="muted small">Shown when the fields that they come from are right.</p>}
+      <span className="label">Next runs</span>
+      {!preview && <p className="muted small">Enter a valid schedule to see the next run times.</p>}
       {preview && (
         <ol className="dates mono small">
           {preview.next.map((d) => (
@@ -44,10 +44,10 @@ export function Coming({ name, body, onProblem }: { name: string; body: BodyOf<'
           ))}
         </ol>
       )}
-      {preview && preview.quiet > 0 && <p className="muted small">Quiet hours hold {count(preview.quiet, 'other date')} back until then.</p>}
+      {preview && preview.quiet > 0 && <p className="muted small">Quiet hours skip {count(preview.quiet, 'other run')} in this period.</p>}
       {preview?.problems.map((p) => (
         <Note key={p.code} tone="wait" icon="waiting">
-          A start would be refused now: {p.detail}
+          A run started now would be denied: {p.detail}
         </Note>
       ))}
     </div>

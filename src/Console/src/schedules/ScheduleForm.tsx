@@ -19,31 +19,31 @@ interface Entry {
   lines?: boolean
 }
 
-const rule: Entry = { name: 'rule', label: 'Dates', choices: [['cron', 'By a cron expression'], ['every', 'After an interval']] }
+const rule: Entry = { name: 'rule', label: 'Schedule type', choices: [['cron', 'Cron'], ['every', 'Fixed interval']] }
 const cron: Entry = { name: 'cron', label: 'Cron expression', hint: 'Minute, hour, day of month, month, day of week' }
 const days: Entry = {
   name: 'cron_days',
   label: 'Day of month and day of week',
-  choices: [['either', 'Either counts, as in a crontab'], ['both', 'Only days that are both']],
+  choices: [['either', 'Match either (as in crontab)'], ['both', 'Match both']],
 }
-const every: Entry = { name: 'every', label: 'Interval', hint: '15m, 6h, 1d; at least a minute' }
+const every: Entry = { name: 'every', label: 'Interval', hint: 'For example, 15m, 6h or 1d (minimum: 1m)' }
 const about: readonly Entry[] = [
-  { name: 'time_zone', label: 'Time zone', hint: 'Such as Europe/Berlin' },
-  { name: 'quiet', label: 'Quiet hours (optional)', hint: 'One a line: sat-sun, mon-fri 09:00-17:00, 2026-12-24..2027-01-02', lines: true },
-  { name: 'jitter', label: 'Jitter (optional)', hint: 'Start up to so much later, such as 10m, so that not everything starts at once' },
-  { name: 'catch_up', label: 'Dates that passed while no host ran', choices: [['skip', 'Leave them out'], ['once', 'Start one run for all of them']] },
+  { name: 'time_zone', label: 'Time zone', hint: 'For example, Europe/Berlin' },
+  { name: 'quiet', label: 'Quiet hours (optional)', hint: 'One period per line, e.g. sat-sun, mon-fri 09:00-17:00 or 2026-12-24..2027-01-02', lines: true },
+  { name: 'jitter', label: 'Jitter (optional)', hint: 'Maximum random delay, e.g. 10m. Keeps schedules from all starting at the same time.' },
+  { name: 'catch_up', label: 'Missed runs (while the server was down)', choices: [['skip', 'Skip them'], ['once', 'Start one catch-up run']] },
 ]
-const lateness: Entry = { name: 'max_lateness', label: 'At most so late (optional)', hint: '1d when empty' }
+const lateness: Entry = { name: 'max_lateness', label: 'Max catch-up delay (optional)', hint: 'Default: 1d' }
 const profile: Entry = {
   name: 'environment_profile',
   label: 'Environment profile',
-  choices: [['', 'as the runbook says'], ...['dev-flex', 'staging-standard', 'prod-standard', 'prod-critical'].map((p) => [p, p] as const)],
+  choices: [['', 'Runbook default'], ...['dev-flex', 'staging-standard', 'prod-standard', 'prod-critical'].map((p) => [p, p] as const)],
 }
 const run: readonly Entry[] = [
-  { name: 'only_reads', label: 'What runs', choices: [['', 'All steps'], ['yes', 'Only steps that read: a check that the runbook still fits']] },
-  { name: 'validation_mode', label: 'Approvals', choices: [['', 'as policy says'], ...['per_step', 'per_phase', 'critical_only', 'final_only'].map((m) => [m, sentence(m)] as const)] },
-  { name: 'ticket_id', label: 'Ticket (optional)', hint: 'SCHEDULE- and the name when empty' },
-  { name: 'reason', label: 'Reason (optional)', hint: 'Approvers see it' },
+  { name: 'only_reads', label: 'Steps to run', choices: [['', 'All steps'], ['yes', 'Read-only steps (checks that the runbook still works)']] },
+  { name: 'validation_mode', label: 'Approval mode', choices: [['', 'Policy default'], ...['per_step', 'per_phase', 'critical_only', 'final_only'].map((m) => [m, sentence(m)] as const)] },
+  { name: 'ticket_id', label: 'Ticket (optional)', hint: 'Default: SCHEDULE- followed by the schedule name' },
+  { name: 'reason', label: 'Reason (optional)', hint: 'Shown to approvers' },
 ]
 
 /** Adds a schedule, or changes the one that is given. Its dates are shown while it is filled in; what is wrong is said at its field. */
@@ -73,7 +73,7 @@ export function ScheduleForm({ schedule, onClose, onDone }: { schedule?: Schedul
   )
   return (
     <FormDialog
-      title={schedule ? `Change ${schedule.name}` : 'Add a schedule'}
+      title={schedule ? `Edit ${schedule.name}` : 'Add schedule'}
       verb={schedule ? 'Save' : 'Add'}
       isReady={fields.name.trim() !== '' && fields.runbook_id !== ''}
       problem={wrong.other}
@@ -81,7 +81,7 @@ export function ScheduleForm({ schedule, onClose, onDone }: { schedule?: Schedul
       onRefused={setRefused}
       onClose={onClose}
     >
-      {!schedule && field({ name: 'name', label: 'Name', hint: 'Letters, digits, dots and dashes' })}
+      {!schedule && field({ name: 'name', label: 'Name', hint: 'Letters, digits, dots and hyphens' })}
       <RunbookChoice chosen={fields.runbook_id || undefined} onChoose={(id) => set('runbook_id', id ?? '')} />
       {wrong.at.runbook_id && fields.runbook_id && <span className="wrong">{wrong.at.runbook_id}</span>}
       <Inputs inputs={inputs} given={typed} onChange={setTyped} />

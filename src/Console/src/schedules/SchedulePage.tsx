@@ -39,7 +39,7 @@ export function SchedulePage({ name }: { name: string }) {
             </section>
             <section className="panel" aria-labelledby="next-dates">
               <div className="inside stack">
-                <h2 id="next-dates">Next dates</h2>
+                <h2 id="next-dates">Next runs</h2>
                 <Dates schedule={schedule} />
               </div>
             </section>
@@ -77,23 +77,23 @@ function Actions({ schedule, onChange }: { schedule: Schedule; onChange: () => v
       <button
         type="button"
         className="button primary"
-        onClick={() => confirm({ title: `Run ${schedule.name} now?`, effect: 'The run is yours, so you cannot approve it. The next dates stay as they are.', verb: 'Run now', needsReason: false, run })}
+        onClick={() => confirm({ title: `Run ${schedule.name} now?`, effect: 'The run starts in your name, so you cannot approve it. Upcoming scheduled runs are not affected.', verb: 'Run now', needsReason: false, run })}
       >
         Run now
       </button>
       {schedule.paused ? (
-        <button type="button" className="button" onClick={() => confirm({ title: `Resume ${schedule.name}?`, effect: 'It starts again at its next date.', verb: 'Resume', needsReason: false, run: () => act(post('/api/v1/schedules/{id}/resume', { params, body: {} })) })}>
+        <button type="button" className="button" onClick={() => confirm({ title: `Resume ${schedule.name}?`, effect: 'Runs start again at the next scheduled time.', verb: 'Resume', needsReason: false, run: () => act(post('/api/v1/schedules/{id}/resume', { params, body: {} })) })}>
           Resume
         </button>
       ) : (
-        <button type="button" className="button" onClick={() => confirm({ title: `Pause ${schedule.name}?`, effect: 'It starts nothing until somebody resumes it. A run that has started goes on.', verb: 'Pause', run: (reason) => act(post('/api/v1/schedules/{id}/pause', { params, body: { reason } })) })}>
+        <button type="button" className="button" onClick={() => confirm({ title: `Pause ${schedule.name}?`, effect: 'No new runs start until someone resumes the schedule. Active runs continue.', verb: 'Pause', run: (reason) => act(post('/api/v1/schedules/{id}/pause', { params, body: { reason } })) })}>
           Pause
         </button>
       )}
       <button type="button" className="button" onClick={onChange}>
-        Change
+        Edit
       </button>
-      <button type="button" className="button danger" onClick={() => confirm({ title: `Remove ${schedule.name}?`, effect: 'Its history goes with it. Its runs stay, and go on.', verb: 'Remove', danger: true, needsReason: false, run: drop })}>
+      <button type="button" className="button danger" onClick={() => confirm({ title: `Remove ${schedule.name}?`, effect: 'The schedule and its history are deleted. Its runs are kept, and active runs continue.', verb: 'Remove', danger: true, needsReason: false, run: drop })}>
         Remove
       </button>
     </div>
@@ -107,7 +107,7 @@ function Dates({ schedule }: { schedule: Schedule }) {
         Paused <Ago at={schedule.paused.at} /> by <UserText>{schedule.paused.by}</UserText>: <UserText>{schedule.paused.reason}</UserText>
       </p>
     )
-  if (schedule.next.length === 0) return <p className="muted">None: its dates have passed, or quiet hours hold all of them back.</p>
+  if (schedule.next.length === 0) return <p className="muted">No upcoming runs. All run times are in the past or fall within quiet hours.</p>
   return (
     <ol className="dates mono">
       {schedule.next.map((d) => (
@@ -123,15 +123,15 @@ function Facts({ schedule }: { schedule: Schedule }) {
   const facts: [string, React.ReactNode][] = [
     ['Runbook', <><Link to="/runbooks/$id" params={{ id: schedule.runbook_id }}>{schedule.runbook_id}</Link> <Unstartable why={whyOf(schedule.runbook_id)} /></>],
     ['Inputs', inputs.length > 0 ? <span className="mono"><Visible>{inputs.map(([name, value]) => `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`).join(', ')}</Visible></span> : null],
-    ['Environment', schedule.environment_profile ?? 'as the runbook says'],
+    ['Environment', schedule.environment_profile ?? 'runbook default'],
     ['Ticket', <UserText>{schedule.ticket_id}</UserText>],
     ['Reason', schedule.reason ? <UserText>{schedule.reason}</UserText> : null],
-    ['Dates', <span className="mono">{ruleOf(schedule)}</span>],
+    ['Schedule', <span className="mono">{ruleOf(schedule)}</span>],
     ['Quiet hours', schedule.quiet.length > 0 ? schedule.quiet.join(', ') : null],
     ['Jitter', schedule.jitter && `up to ${schedule.jitter}`],
-    ['Missed dates', schedule.catch_up === 'once' ? `one run makes good for them, up to ${schedule.max_lateness ?? '1d'} late` : 'are left out'],
-    ['Owner', <><UserText>{schedule.owner}</UserText> <span className="muted">cannot approve its runs</span></>],
-    ['Changed', <><Ago at={schedule.updated_at} /> by <UserText>{schedule.updated_by}</UserText></>],
+    ['Missed runs', schedule.catch_up === 'once' ? `one catch-up run, up to ${schedule.max_lateness ?? '1d'} late` : 'skipped'],
+    ['Owner', <><UserText>{schedule.owner}</UserText> <span className="muted">(cannot approve this schedule’s runs)</span></>],
+    ['Updated', <><Ago at={schedule.updated_at} /> by <UserText>{schedule.updated_by}</UserText></>],
   ]
   return (
     <dl className="facts">
@@ -149,20 +149,20 @@ function Facts({ schedule }: { schedule: Schedule }) {
 
 function History({ runs }: { runs: ScheduleRun[] | undefined }) {
   if (!runs) return <p className="empty">Loading…</p>
-  if (runs.length === 0) return <p className="empty">Nothing has come due yet.</p>
+  if (runs.length === 0) return <p className="empty">No runs have been due yet.</p>
   return <Table id={(r) => `${r.at} ${r.due_at ?? ''} ${r.code ?? ''}`} rows={runs} columns={history} className="schedules-table" />
 }
 
 const history: Column<ScheduleRun>[] = [
   {
-    name: 'When',
+    name: 'Time',
     cell: (r) => (
       <>
         <Ago at={r.due_at ?? r.at} />
-        {r.count > 1 && <span className="muted"> and {r.count >= 1000 ? '999 or more' : r.count - 1} later</span>}
+        {r.count > 1 && <span className="muted"> and {r.count >= 1000 ? 'at least 999' : r.count - 1} more</span>}
       </>
     ),
   },
   { name: 'Result', cell: (r) => <Result run={r} /> },
-  { name: 'Why', cell: (r) => (r.by ? <>Run by <UserText>{r.by}</UserText></> : <UserText>{r.detail ?? ''}</UserText>) },
+  { name: 'Details', cell: (r) => (r.by ? <>Started by <UserText>{r.by}</UserText></> : <UserText>{r.detail ?? ''}</UserText>) },
 ]

@@ -31,13 +31,13 @@ function ScheduleList() {
       list={schedules}
       tools={
         me.can('operator') && (
-          <Add text="Add a schedule" form={(close) => <ScheduleForm onClose={close} onDone={(saved) => void navigate({ search: { name: saved.name } })} />} />
+          <Add text="Add schedule" form={(close) => <ScheduleForm onClose={close} onDone={(saved) => void navigate({ search: { name: saved.name } })} />} />
         )
       }
       table={(items) => <Schedules schedules={items} />}
       empty={
-        <Empty icon="schedules" title="There are no schedules">
-          <p>A schedule starts a runbook at the dates that you choose.</p>
+        <Empty icon="schedules" title="No schedules">
+          <p>A schedule starts a runbook automatically at the times you choose.</p>
         </Empty>
       }
     />
@@ -76,7 +76,7 @@ function Schedules({ schedules }: { schedules: Schedule[] }) {
       ),
     },
     { name: 'Runbook', className: 'wide', look: 'mono', cell: (s) => s.runbook_id },
-    { name: 'Dates', className: 'desk', look: 'mono', cell: ruleOf },
+    { name: 'Schedule', className: 'desk', look: 'mono', cell: ruleOf },
     { name: 'Next', cell: (s) => (s.next[0] ? <NextDate local={s.next[0].local} /> : <span className="faint">{s.paused ? 'when resumed' : 'never'}</span>) },
     { name: 'Last run', cell: (s) => (s.last_run ? <Result run={s.last_run} /> : <span className="faint">none yet</span>) },
   ]

@@ -14,7 +14,7 @@ export function Result({ run }: { run: ScheduleRun }) {
     )
   return (
     <Chip tone={run.outcome === 'refused' ? 'bad' : 'calm'} icon={run.outcome === 'refused' ? 'failed' : 'waiting'} title={run.detail ?? ''}>
-      {run.outcome === 'refused' ? 'refused' : plain(run.code ?? '')}
+      {run.outcome === 'refused' ? 'denied' : plain(run.code ?? '')}
     </Chip>
   )
 }
@@ -29,15 +29,15 @@ export function Standing({ schedule }: { schedule: Schedule }) {
         </Chip>
       )}
       {schedule.refused_in_a_row > 0 && (
-        <Chip tone="bad" icon="failed" title="Starts in a row that were refused">
-          {schedule.refused_in_a_row === 1 ? 'last start refused' : `${schedule.refused_in_a_row} starts refused`}
+        <Chip tone="bad" icon="failed" title="Consecutive scheduled runs that were denied">
+          {schedule.refused_in_a_row === 1 ? 'last run denied' : `last ${schedule.refused_in_a_row} runs denied`}
         </Chip>
       )}
     </>
   )
 }
 
-const daysOf = (schedule: Schedule): string => (schedule.cron_days === 'both' ? ' (only days that are both)' : '')
+const daysOf = (schedule: Schedule): string => (schedule.cron_days === 'both' ? ' (both day fields must match)' : '')
 
 export const ruleOf = (schedule: Schedule): string =>
   schedule.every ? `every ${schedule.every}` : `${schedule.cron ?? ''}${daysOf(schedule)} ${schedule.time_zone}`

@@ -13,9 +13,9 @@ import { confirm } from '../shell/confirm'
 import { UserText } from '../workspace/UserText'
 
 const looks: Record<string, StateLook> = {
-  requested: { word: 'Needs a second admin', icon: 'waiting', tone: 'wait' },
-  active: { word: 'In force', icon: 'glass', tone: 'bad' },
-  expired: { word: 'Over, needs review', icon: 'clock', tone: 'wait' },
+  requested: { word: 'Waiting for a second admin', icon: 'waiting', tone: 'wait' },
+  active: { word: 'Active', icon: 'glass', tone: 'bad' },
+  expired: { word: 'Expired, needs review', icon: 'clock', tone: 'wait' },
   reviewed: { word: 'Reviewed', icon: 'completed', tone: 'ok' },
 }
 
@@ -29,13 +29,14 @@ export function BreakGlassPage() {
         <h1>Break-glass</h1>
       </div>
       <p className="muted">
-        For when no approver can be reached: an administrator may decide in their place, for one ticket and at most four hours. Each such decision is
-        marked, and no other break-glass starts before this one is reviewed. Changes that somebody on call made alone are reviewed here too.
+        Use break-glass access when no approver is available. An admin can then approve or reject steps for one ticket, for up to four hours. Each
+        of these votes is flagged, and the access must be reviewed before anyone can use break-glass again. Emergency changes by on-call engineers
+        are also reviewed here.
       </p>
       {me.can('admin') && <Ask />}
       {all?.length === 0 && (
         <div className="panel">
-          <Empty icon="glass" title="No emergency access has been requested" />
+          <Empty icon="glass" title="No break-glass requests" />
         </div>
       )}
       {all?.map((g) => (
@@ -87,7 +88,7 @@ function Ask() {
             value={fields.ticket_id}
             onChange={(e) => set({ ticket_id: e.target.value })}
           />
-          <select className="input narrow" aria-label="How long" value={fields.hours} onChange={(e) => set({ hours: Number(e.target.value) })}>
+          <select className="input narrow" aria-label="Duration" value={fields.hours} onChange={(e) => set({ hours: Number(e.target.value) })}>
             {[1, 2, 3, 4].map((h) => (
               <option key={h} value={h}>
                 {h === 1 ? '1 hour' : `${h} hours`}
@@ -107,7 +108,7 @@ function Ask() {
             <Icon name="glass" /> Request access
           </button>
         </div>
-        <p className="small muted">Another administrator has to confirm it before it is in force. Both names go into the audit log.</p>
+        <p className="small muted">A second admin must confirm the request before it becomes active. Both names are recorded in the audit log.</p>
         <Wrong>{problem}</Wrong>
       </div>
     </form>
@@ -137,8 +138,8 @@ function Item({ glass }: { glass: BreakGlass }) {
             className="button danger small"
             onClick={() =>
               confirm({
-                title: `Break the glass for ${glass.ticket_id}?`,
-                effect: 'It is in force at once: admins may decide this ticket’s approvals.',
+                title: `Confirm break-glass access for ${glass.ticket_id}?`,
+                effect: 'Access becomes active immediately. Admins can then approve or reject this ticket’s steps.',
                 verb: 'Confirm',
                 danger: true,
                 needsReason: false,
@@ -155,9 +156,9 @@ function Item({ glass }: { glass: BreakGlass }) {
             className="button small"
             onClick={() =>
               confirm({
-                title: 'Close the review?',
-                effect: 'Your words are kept with it. One that is still in force ends.',
-                verb: 'Close the review',
+                title: 'Complete the review?',
+                effect: 'Your reason is saved with the review. If the access is still active, it ends now.',
+                verb: 'Complete review',
                 run: (notes) => change(post('/api/v1/break-glass/{id}/review', { params: { path: { id } }, body: { notes } })),
               })
             }
@@ -171,11 +172,11 @@ function Item({ glass }: { glass: BreakGlass }) {
       </p>
       {glass.session_id && (
         <p className="small">
-          <UserText>{glass.requested_by}</UserText> was on call and made the change of{' '}
+          <UserText>{glass.requested_by}</UserText> was on call and made an emergency change in{' '}
           <Link to="/executions/$id" params={{ id: String(glass.session_id) }}>
             run {glass.session_id}
-          </Link>{' '}
-          alone. Not asked: {glass.not_asked?.join(', ') || 'nobody'}.
+          </Link>
+          . Approvers bypassed: {glass.not_asked?.join(', ') || 'none'}.
         </p>
       )}
       <p className="small muted">
@@ -185,7 +186,7 @@ function Item({ glass }: { glass: BreakGlass }) {
       </p>
       {glass.review_overdue && (
         <Note tone="bad" icon="clock">
-          The review is overdue.{!glass.session_id && ' Until it is closed no other glass can be broken.'}
+          The review is overdue.{!glass.session_id && ' No one can use break-glass again until the review is complete.'}
         </Note>
       )}
     </article>

@@ -16,10 +16,10 @@ import './settings.css'
 const flags: Record<string, { name: string; on: string; off: string }> = {
   'worker_orchestration.enabled': {
     name: 'Worker orchestration',
-    on: 'New runs go to workers.',
-    off: 'New runs use the engine inside the API host: same states, same sandbox, no worker.',
+    on: 'New runs are assigned to workers.',
+    off: 'New runs execute inside the API host instead of on a worker, with the same states and sandbox.',
   },
-  'ui.task_workspace.enabled': { name: 'Task workspace', on: 'Runs open with all their views.', off: 'Runs open with steps, approval and output only.' },
+  'ui.task_workspace.enabled': { name: 'Task workspace', on: 'The run page shows all tabs.', off: 'The run page shows only steps, approvals and output.' },
 }
 
 /** What one chooses for oneself, the tenant's switches, and the way out when something is badly wrong. */
@@ -88,8 +88,8 @@ function FlagRow({ flag }: { flag: Flag }) {
         aria-checked={flag.enabled}
         aria-label={text.name}
         disabled={!me.can('admin')}
-        title={me.can('admin') ? undefined : 'Only administrators switch flags'}
-        onClick={() => confirm({ title: `Switch ${text.name.toLowerCase()} ${flag.enabled ? 'off' : 'on'}?`, effect: `${flag.enabled ? text.off : text.on} For this tenant; what runs stays as it is.`, verb: flag.enabled ? 'Switch off' : 'Switch on', run: change })}
+        title={me.can('admin') ? undefined : 'You need the admin role to change feature flags'}
+        onClick={() => confirm({ title: `Turn ${flag.enabled ? 'off' : 'on'} ${text.name.toLowerCase()}?`, effect: `${flag.enabled ? text.off : text.on} This applies to the current tenant. Active runs are not affected.`, verb: flag.enabled ? 'Turn off' : 'Turn on', run: change })}
       />
       <div className="grow">
         <strong>{text.name}</strong> <span className="mono faint">{flag.name}</span>
@@ -119,10 +119,10 @@ function Dashboard() {
         <h2>Orleans dashboard</h2>
       </header>
       <div className="inside stack">
-        <p className="muted">Silos, grains and calls, of all tenants. This browser may read it for an hour at most.</p>
+        <p className="muted">Cluster diagnostics for all tenants. This browser gets read access for up to one hour.</p>
         <div className="row">
           <button type="button" className="button" onClick={() => void open()}>
-            Open the dashboard
+            Open dashboard
           </button>
         </div>
       </div>
@@ -135,7 +135,7 @@ function Backout() {
   const queries = useQueryClient()
   const run = (mode: 'cancel' | 'drain') => async (reason: string) => {
     const done = await byExample<{ cancelled: number; draining_workers: number }>(post('/api/v1/admin/backout', { body: { reason, mode } }))
-    toast('hold', 'paused', `Backed out: ${count(done.cancelled, 'run')} cancelled, ${count(done.draining_workers, 'worker')} draining.`)
+    toast('hold', 'paused', `Backout started: ${count(done.cancelled, 'run')} cancelled, ${count(done.draining_workers, 'worker')} draining.`)
     await queries.invalidateQueries()
   }
   return (
@@ -144,18 +144,18 @@ function Backout() {
         <h2>Back out of worker orchestration</h2>
       </header>
       <div className="inside stack">
-        <p className="muted">When workers do harm: the flag goes off, the queue is emptied, workers drain. What runs is ended at once, or may finish. New ones run inside the API host from then on.</p>
+        <p className="muted">Use this if workers are causing problems. It turns off worker orchestration, empties the queue and drains the workers. You can cancel active runs or let them finish. New runs then execute inside the API host.</p>
         {me.can('admin') ? (
           <div className="row wrap">
-            <button type="button" className="button" onClick={() => confirm({ title: 'Back out and let what runs finish?', effect: 'Waiting runs are cancelled. Those under way go on to their end.', verb: 'Back out', danger: true, run: run('drain') })}>
-              Let what runs finish
+            <button type="button" className="button" onClick={() => confirm({ title: 'Back out and let active runs finish?', effect: 'Runs that are waiting are cancelled. Runs in progress continue until they finish.', verb: 'Back out', danger: true, run: run('drain') })}>
+              Drain (let active runs finish)
             </button>
-            <button type="button" className="button danger" onClick={() => confirm({ title: 'Back out and end everything now?', effect: 'Every live run of this tenant is cancelled and its commands are ended. What they began on another machine may go on there. Nothing is rolled back.', verb: 'End everything', danger: true, run: run('cancel') })}>
-              End everything now
+            <button type="button" className="button danger" onClick={() => confirm({ title: 'Back out and cancel all runs now?', effect: 'All active runs in this tenant are cancelled, and their commands are stopped. Work they started on other machines may continue. Nothing is rolled back.', verb: 'Cancel all runs', danger: true, run: run('cancel') })}>
+              Cancel all runs now
             </button>
           </div>
         ) : (
-          <Note>Only administrators back out.</Note>
+          <Note>You need the admin role to back out.</Note>
         )}
       </div>
     </section>

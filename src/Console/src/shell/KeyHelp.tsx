@@ -3,19 +3,19 @@ import { pages } from './pages'
 
 const groups: { title: string; keys: [string, string][] }[] = [
   {
-    title: 'Everywhere',
+    title: 'Global',
     keys: [
-      ['Ctrl K', 'Search and do'],
+      ['Ctrl K', 'Open the command palette'],
       ['n', 'Start a run'],
-      ['/', 'Into the page’s search'],
+      ['/', 'Focus the search box'],
       ['j', 'Next row'],
       ['k', 'Previous row'],
-      ['Enter', 'Open the row'],
-      ['?', 'This help'],
+      ['Enter', 'Open the selected row'],
+      ['?', 'Show keyboard shortcuts'],
     ],
   },
   {
-    title: 'In a run',
+    title: 'Run page',
     keys: [
       ['o', 'Output'],
       ['t', 'Timeline'],
@@ -23,7 +23,7 @@ const groups: { title: string; keys: [string, string][] }[] = [
       ['p', 'Plan'],
       ['v', 'Evidence'],
       ['f', 'Follow the output'],
-      ['a', 'Into the approval'],
+      ['a', 'Focus the approval comment'],
     ],
   },
   { title: 'Go to', keys: pages.map((p) => [`g ${p.key}`, p.name]) },
@@ -31,7 +31,7 @@ const groups: { title: string; keys: [string, string][] }[] = [
 
 export function KeyHelp({ onClose }: { onClose: () => void }) {
   return (
-    <Dialog title="Keyboard" onClose={onClose}>
+    <Dialog title="Keyboard shortcuts" onClose={onClose}>
       <div className="key-help">
         {groups.map((group) => (
           <section key={group.title}>

@@ -70,7 +70,7 @@ export function Palette({ onClose }: { onClose: () => void }) {
     run(found[0])
   }, [isWanted, isSearching, found])
   return (
-    <dialog ref={dialog} className="palette" aria-label="Search and do" onCancel={onClose} onMouseDown={(e) => e.target === dialog.current && onClose()}>
+    <dialog ref={dialog} className="palette" aria-label="Command palette" onCancel={onClose} onMouseDown={(e) => e.target === dialog.current && onClose()}>
       <input
         className="input"
         autoFocus
@@ -79,7 +79,7 @@ export function Palette({ onClose }: { onClose: () => void }) {
         aria-controls={id}
         aria-activedescendant={chosen && `${id}-${chosen.id}`}
         aria-label="Search runs, runbooks, hosts, people, pages and actions"
-        placeholder="Ticket, run, runbook, host, person, action…"
+        placeholder="Search for a ticket, run, runbook, host, user or action…"
         value={query}
         onChange={(e) => {
           setQuery(e.target.value)
@@ -94,7 +94,7 @@ export function Palette({ onClose }: { onClose: () => void }) {
           e.preventDefault()
         }}
       />
-      <ul id={id} role="listbox" aria-label="Found">
+      <ul id={id} role="listbox" aria-label="Results">
         {found.map((e) => (
           <li key={e.id} id={`${id}-${e.id}`} role="option" aria-selected={e === chosen} onMouseDown={() => run(e)}>
             <PageIcon name={e.icon} />
@@ -103,7 +103,7 @@ export function Palette({ onClose }: { onClose: () => void }) {
           </li>
         ))}
       </ul>
-      {found.length === 0 && <p className="empty">{isSearching ? 'Searching…' : `Nothing found for “${query}”.`}</p>}
+      {found.length === 0 && <p className="empty">{isSearching ? 'Searching…' : `No results for “${query}”.`}</p>}
     </dialog>
   )
 }
@@ -122,7 +122,7 @@ function useEntries(query: string): { entries: Entry[]; isSearching: boolean } {
     const number = /^#?(\d+)$/.exec(query.trim())?.[1]
     const open = (session: number) => () => void navigate({ to: '/executions/$id', params: { id: String(session) } })
     return [
-      ...(number ? [{ id: 'number', icon: 'right' as const, name: `Run ${number}`, hint: 'go to', run: open(Number(number)) }] : []),
+      ...(number ? [{ id: 'number', icon: 'right' as const, name: `Run ${number}`, hint: 'open', run: open(Number(number)) }] : []),
       ...doings.map((d): Entry => ({ id: `do-${d.word}`, icon: 'right', name: d.word, hint: 'this run', run: () => confirm(d.ask) })),
       { id: 'new', icon: 'plus', name: 'Start a run', hint: 'action', run: () => void navigate({ to: '/executions/new' }) },
       ...pages.map((p): Entry => {
@@ -133,7 +133,7 @@ function useEntries(query: string): { entries: Entry[]; isSearching: boolean } {
         return { isFound: true, id: `s${s.session_id}`, icon: look.icon, name: `${s.ticket_id} · ${s.title ?? s.runbook_id}`, hint: `run ${s.session_id} · ${look.word}`, run: open(s.session_id) }
       }),
       ...(isSearching || !text.trim() ? [] : (hosts.data?.items ?? [])).map((h): Entry => ({ isFound: true, id: `h-${h.name}`, icon: 'hosts', name: h.name, hint: `host · ${h.environment}`, run: () => void navigate({ to: '/hosts/$name', params: { name: h.name } }) })),
-      ...(isSearching || !text.trim() ? [] : (people.data?.items ?? [])).map((p): Entry => ({ isFound: true, id: `p-${p.name}`, icon: 'person', name: p.name, hint: 'person · runs', run: () => void navigate({ to: '/executions', search: { by: p.name } }) })),
+      ...(isSearching || !text.trim() ? [] : (people.data?.items ?? [])).map((p): Entry => ({ isFound: true, id: `p-${p.name}`, icon: 'person', name: p.name, hint: 'user · view runs', run: () => void navigate({ to: '/executions', search: { by: p.name } }) })),
       ...runbooks.map((r): Entry => ({ isFound: true, id: r.runbook_id, icon: 'runbooks', name: `Start ${r.title}`, hint: r.runbook_id, run: () => void navigate({ to: '/executions/new', search: { runbook: r.runbook_id } }) })),
       ...(['light', 'dark', 'system'] as const).map((t): Entry => ({ id: t, icon: t === 'light' ? 'sun' : t === 'dark' ? 'moon' : 'system', name: `Theme: ${t}`, hint: 'action', run: () => setTheme(t) })),
       { id: 'out', icon: 'leave', name: 'Sign out', hint: 'action', run: () => void signOut() },

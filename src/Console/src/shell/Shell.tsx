@@ -39,7 +39,7 @@ export function Shell() {
   return (
     <div className="shell">
       <a className="skip" href="#page">
-        Skip to the page
+        Skip to content
       </a>
       <Navigation onSearch={() => setOpen('palette')} onKeys={() => setOpen('keys')} />
       <div className="page-frame">
@@ -86,9 +86,9 @@ function Navigation({ onSearch, onKeys }: { onSearch: () => void; onKeys: () => 
                 <PageIcon name={p.icon} size={17} />
                 <span>{p.name}</span>
                 {p.to === '/approvals' && approvals.length > 0 && (
-                  <span className={`badge ${mine > 0 ? 'mine' : ''}`} title={`${approvals.length} open, ${mine} for you to decide`}>
+                  <span className={`badge ${mine > 0 ? 'mine' : ''}`} title={`${approvals.length} pending, ${mine} waiting for you`}>
                     {mine || approvals.length}
-                    <span className="unseen">{mine > 0 ? ' for you to decide' : ' open'}</span>
+                    <span className="unseen">{mine > 0 ? ' waiting for you' : ' pending'}</span>
                   </span>
                 )}
               </Link>
@@ -111,7 +111,7 @@ function Navigation({ onSearch, onKeys }: { onSearch: () => void; onKeys: () => 
 function Offline() {
   return useReachable() ? null : (
     <div className="offline" role="alert">
-      <Icon name="offline" /> The API does not answer. What you see may be old; it is asked again every few seconds.
+      <Icon name="offline" /> Cannot reach the server. This page may be out of date. Retrying every few seconds.
     </div>
   )
 }

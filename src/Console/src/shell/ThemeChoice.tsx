@@ -2,7 +2,7 @@ import { Icon, type IconName } from '../design/Icon'
 import { setTheme, useTheme, type Theme } from './theme'
 
 const themes: { id: Theme; icon: IconName; name: string }[] = [
-  { id: 'system', icon: 'system', name: 'As the system' },
+  { id: 'system', icon: 'system', name: 'System' },
   { id: 'light', icon: 'sun', name: 'Light' },
   { id: 'dark', icon: 'moon', name: 'Dark' },
 ]

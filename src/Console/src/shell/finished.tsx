@@ -26,8 +26,8 @@ export function useFinished(): void {
         <>
           <Link to="/executions/$id" params={{ id: String(session.session_id) }}>
             <UserText>{session.ticket_id}</UserText>
-          </Link>{' '}
-          is {look.word.toLowerCase()}. <span className="muted">{session.title && <UserText>{session.title}</UserText>}</span>
+          </Link>
+          : {look.word}. <span className="muted">{session.title && <UserText>{session.title}</UserText>}</span>
         </>,
       )
     }

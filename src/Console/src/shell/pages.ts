@@ -49,11 +49,11 @@ export const menu: readonly Page[] = [
 /** What stands together under Settings: its own page first. */
 export const settings: readonly Page[] = [
   { to: '/settings', name: 'General', icon: 'operations', key: 'o' },
-  { to: '/hooks', name: 'Hooks', icon: 'hooks', key: 'k' },
-  { to: '/sources', name: 'Sources', icon: 'runbooks', key: 'm' },
+  { to: '/hooks', name: 'Webhooks', icon: 'hooks', key: 'k' },
+  { to: '/sources', name: 'Repositories', icon: 'runbooks', key: 'm' },
   { to: '/people', name: 'People', icon: 'person', key: 'p' },
-  { to: '/agents', name: 'Agents', icon: 'sessions', key: 'i' },
-  { to: '/accounts', name: 'Accounts', icon: 'accounts', key: 'u' },
+  { to: '/agents', name: 'AI agents', icon: 'sessions', key: 'i' },
+  { to: '/accounts', name: 'Service accounts', icon: 'accounts', key: 'u' },
   { to: '/policy', name: 'Policy', icon: 'approvals', key: 'y' },
   { to: '/break-glass', name: 'Break-glass', icon: 'glass', key: 'b' },
   { to: '/assurance', name: 'Assurance', icon: 'assurance', key: 'e' },

@@ -6,9 +6,9 @@ import { Note, WrongNote } from '../design/Mark'
 import './signin.css'
 
 const refusals: Record<string, string> = {
-  refused: 'The issuer did not sign you in, or it took too long. Try again.',
-  issuer_unavailable: 'The issuer does not answer. Try again in a moment; the API’s log says more.',
-  token_refused: 'You are known to the issuer, but this API does not accept its token. An administrator can see why in the API’s log.',
+  refused: 'The identity provider rejected the sign-in, or it timed out. Try again.',
+  issuer_unavailable: 'Cannot reach the identity provider. Try again in a moment, or check the server log for details.',
+  token_refused: 'The identity provider signed you in, but Cavra rejected its token. An admin can find the reason in the server log.',
 }
 
 export function SignInPage() {
@@ -27,17 +27,17 @@ export function SignInPage() {
         </div>
         {issuerAway && (
           <Note tone="wait" icon="clock">
-            The issuer does not answer. You are still signed in, and this page goes on as soon as it is back.
+            Cannot reach the identity provider. You are still signed in, and this page will continue when the provider is back.
           </Note>
         )}
         {issuerSignOut && (
           <Note>
-            You are signed out here, and still signed in at the issuer. <a href={issuerSignOut}>Sign out there too</a>
+            You are signed out of Cavra but still signed in to your identity provider. <a href={issuerSignOut}>Sign out of the identity provider</a>
           </Note>
         )}
         {ended && !problem && !issuerAway && (
           <Note tone="wait" icon="clock">
-            Your session has ended. Sign in to go on where you were.
+            Your sign-in has expired. Sign in again to continue where you left off.
           </Note>
         )}
         <WrongNote>{problem}</WrongNote>
@@ -47,7 +47,7 @@ export function SignInPage() {
           <>
             {issuer && (
               <a className="button primary" href={at(`/auth/issuer?return=${encodeURIComponent(location.pathname + (location.search.includes('sign_in=') ? '' : location.search))}`)}>
-                Sign in at {new URL(issuer).host}
+                Sign in with {new URL(issuer).host}
               </a>
             )}
             {development.length > 0 && <People people={development} enter={(subject) => void enter({ subject })} />}
@@ -64,7 +64,7 @@ function Unreachable() {
   return (
     <div className="stack">
       <Note tone="bad" icon="offline">
-        The API does not answer.
+        Cannot reach the server.
       </Note>
       <button type="button" className="button" onClick={() => void recall()}>
         Try again
@@ -74,15 +74,15 @@ function Unreachable() {
 }
 
 const does: Record<string, string> = {
-  viewer: 'reads',
-  operator: 'starts and steers runs',
-  approver: 'decides approvals',
-  admin: 'runbooks, workers, flags',
-  auditor: 'evidence and audit',
+  viewer: 'views runs',
+  operator: 'starts and manages runs',
+  approver: 'approves or rejects steps',
+  admin: 'manages runbooks, workers and feature flags',
+  auditor: 'views evidence and the audit log',
 }
 
 const doesOf = ({ roles }: Person): string =>
-  Object.keys(does).every((r) => roles.includes(r)) ? 'may try everything; somebody else approves what you start' : roles.map((r) => does[r] ?? `group ${r}`).join(', ')
+  Object.keys(does).every((r) => roles.includes(r)) ? 'has all roles, but another user must approve its runs' : roles.map((r) => does[r] ?? `group ${r}`).join(', ')
 
 function People({ people, enter }: { people: Person[]; enter: (subject: string) => void }) {
   return (
@@ -101,7 +101,9 @@ function People({ people, enter }: { people: Person[]; enter: (subject: string) 
           </li>
         ))}
       </ul>
-      <p className="faint small">Development identities, offered because no issuer is configured and this browser runs on the API’s machine.</p>
+      <p className="faint small">
+        These development identities are available because no identity provider is configured and your browser is on the same machine as the server.
+      </p>
     </section>
   )
 }

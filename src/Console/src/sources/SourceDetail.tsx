@@ -35,7 +35,7 @@ export function SourceDetail({ name }: { name: string }) {
   const askToDrop = () =>
     confirm({
       title: `Remove ${name}?`,
-      effect: 'New commits change nothing here any more. Its runbooks stay, and people may change them again.',
+      effect: 'Cavra stops syncing this repository. Its runbooks are kept and can be edited in the console again.',
       verb: 'Remove',
       danger: true,
       needsReason: false,
@@ -45,19 +45,19 @@ export function SourceDetail({ name }: { name: string }) {
     <ThingPage
       name={name}
       found={found}
-      up={<Link to="/sources">Sources</Link>}
+      up={<Link to="/sources">Repositories</Link>}
       marks={() => null}
       actions={() => (
         <div className="row wrap">
           {(me.can('operator') || me.can('admin')) && (
             <button type="button" className="button" disabled={look.isPending} onClick={() => look.mutate()}>
-              {look.isPending ? 'Looking…' : 'Look now'}
+              {look.isPending ? 'Syncing…' : 'Sync now'}
             </button>
           )}
           {me.can('admin') && (
             <>
               <button type="button" className="button" onClick={() => setChanging(true)}>
-                Change
+                Edit
               </button>
               <button type="button" className="button danger" onClick={askToDrop}>
                 Remove
@@ -86,12 +86,13 @@ function SourceProblem({ source }: { source: Source }) {
     <Note tone="bad" icon="failed">
       {problem.commit ? (
         <>
-          Commit <span className="mono">{problem.commit.id.slice(0, 8)}</span> by <UserText>{problem.commit.author}</UserText>, “<UserText>{problem.commit.subject}</UserText>”, was refused
+          Commit <span className="mono">{problem.commit.id.slice(0, 8)}</span> by <UserText>{problem.commit.author}</UserText>,
+          “<UserText>{problem.commit.subject}</UserText>”, was rejected
         </>
       ) : (
-        'The repository cannot be followed'
+        'Repository sync failed'
       )}{' '}
-      <Ago at={problem.since} />. What was in force stays.
+      <Ago at={problem.since} />. The previously synced runbooks remain active.
       <ul className="mono small">
         {problem.files.length === 0 && (
           <li>
@@ -118,20 +119,21 @@ function Facts({ source }: { source: Source }) {
         <dd className="mono">
           <Visible>{`${source.url} ${source.ref} ${source.path}`.trim()}</Visible>
         </dd>
-        <dt>In force</dt>
+        <dt>Active commit</dt>
         <dd>
           {state?.commit ? (
             <>
-              <span className="mono">{state.commit.id.slice(0, 8)}</span> <UserText>{state.commit.subject}</UserText>, by <UserText>{state.commit.author}</UserText>, taken{' '}
+              <span className="mono">{state.commit.id.slice(0, 8)}</span> <UserText>{state.commit.subject}</UserText>,
+              by <UserText>{state.commit.author}</UserText>, synced{' '}
               {state.taken_at && <Ago at={state.taken_at} />}: {state.runbooks} runbooks
             </>
           ) : (
-            'nothing yet'
+            'not synced yet'
           )}
         </dd>
         {(state?.left_out.length ?? 0) > 0 && (
           <>
-            <dt>No runbooks</dt>
+            <dt>Skipped files</dt>
             <dd className="mono">
               <Visible>{state!.left_out.join(', ')}</Visible>
             </dd>
@@ -152,21 +154,21 @@ function Facts({ source }: { source: Source }) {
               <UserText>{source.policy}</UserText>
               {state?.policy_proposal && (
                 <>
-                  : a change <Link to="/policy">waits for an admin</Link>
+                  : a change <Link to="/policy">is waiting for an admin</Link>
                 </>
               )}
             </dd>
           </>
         )}
-        <dt>Looks</dt>
-        <dd>every {source.every_seconds} seconds, and when the repository's server calls the next address</dd>
-        <dt>For pushes</dt>
+        <dt>Sync interval</dt>
+        <dd>every {source.every_seconds} seconds, and whenever your Git server calls the push URL</dd>
+        <dt>Push URL</dt>
         <dd className="mono">
-          {push} <Copy text={push} label="Copy the address" />
+          {push} <Copy text={push} label="Copy URL" />
         </dd>
         <dt>Signatures</dt>
-        <dd>{source.signers ? 'only commits that one of the signers signed' : 'not asked for'}</dd>
-        <dt>Changed</dt>
+        <dd>{source.signers ? 'commits must be signed by an allowed signer' : 'not required'}</dd>
+        <dt>Updated</dt>
         <dd>
           <Ago at={source.updated_at} /> by <UserText>{source.updated_by}</UserText>
         </dd>

@@ -6,17 +6,17 @@ import { Field, FormDialog } from '../design/Form'
 import { problemsOf as atFields } from '../design/problems'
 
 const entries = [
-  { name: 'url', label: 'Repository', hint: 'https://HOST/PATH, ssh://USER@HOST/PATH or USER@HOST:PATH' },
+  { name: 'url', label: 'Repository URL', hint: 'https://HOST/PATH, ssh://USER@HOST/PATH or USER@HOST:PATH' },
   { name: 'ref', label: 'Branch or tag' },
-  { name: 'path', label: 'Folder (optional)', hint: 'The whole repository when empty' },
-  { name: 'credential', label: 'Credential (optional)', hint: 'Id of the credential that reads it: a token, user:token, or an SSH key' },
-  { name: 'host_keys', label: 'Host keys (over SSH)', hint: 'One a line, as in known_hosts behind the host', lines: true },
-  { name: 'signers', label: 'Signers (optional)', hint: 'Only commits that one of them signed are taken: allowed signers of OpenSSH, or PGP public keys', lines: true },
-  { name: 'inventory', label: 'Inventory (optional)', hint: 'A file of the repository that lists hosts' },
-  { name: 'environment', label: 'Environment of its hosts', hint: 'Where the file does not say it: dev, staging or prod' },
-  { name: 'user', label: 'User of its hosts', hint: 'Where the file does not say it' },
-  { name: 'key_credential', label: 'Key of its hosts', hint: 'Id of the credential, for hosts that have none yet' },
-  { name: 'policy', label: 'Policy (optional)', hint: 'A file of the repository. A change of it waits for an admin' },
+  { name: 'path', label: 'Directory (optional)', hint: 'Default: the whole repository' },
+  { name: 'credential', label: 'Credential (optional)', hint: 'ID of a credential with read access: a token, user:token or an SSH key' },
+  { name: 'host_keys', label: 'Host keys (SSH only)', hint: 'One per line, in known_hosts format without the hostname', lines: true },
+  { name: 'signers', label: 'Allowed signers (optional)', hint: 'Sync only commits signed by these keys. Use the OpenSSH allowed signers format or PGP public keys.', lines: true },
+  { name: 'inventory', label: 'Inventory (optional)', hint: 'Path to an inventory file in the repository' },
+  { name: 'environment', label: 'Default environment for hosts', hint: 'Used when the inventory does not set one: dev, staging or prod' },
+  { name: 'user', label: 'Default user for hosts', hint: 'Used when the inventory does not set one' },
+  { name: 'key_credential', label: 'Default SSH key for hosts', hint: 'ID of the credential to use for hosts that have no key yet' },
+  { name: 'policy', label: 'Policy (optional)', hint: 'Path to a policy file in the repository. An admin must accept each change.' },
 ] as const
 
 type Name = 'name' | (typeof entries)[number]['name']
@@ -56,7 +56,7 @@ export function SourceForm({ source, onClose, onDone }: { source?: Source; onClo
   )
   return (
     <FormDialog
-      title={source ? `Change ${source.name}` : 'Add a source'}
+      title={source ? `Edit ${source.name}` : 'Add repository'}
       verb={source ? 'Save' : 'Add'}
       isReady={fields.name.trim() !== '' && fields.url.trim() !== ''}
       problem={wrong.other}

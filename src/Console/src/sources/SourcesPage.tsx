@@ -28,16 +28,16 @@ const columns: Column<Source>[] = [
       </Link>
     ),
   },
-  { name: 'Repository', className: 'desk', cell: (s) => <UserText>{`${s.url} ${s.ref}`}</UserText> },
+  { name: 'URL', className: 'desk', cell: (s) => <UserText>{`${s.url} ${s.ref}`}</UserText> },
   {
-    name: 'In force',
+    name: 'Active commit',
     cell: (s) =>
       s.state?.commit ? (
         <>
           <span className="mono">{s.state.commit.id.slice(0, 8)}</span> <UserText>{s.state.commit.subject}</UserText>
         </>
       ) : (
-        <span className="muted">nothing yet</span>
+        <span className="muted">not synced yet</span>
       ),
   },
   {
@@ -45,13 +45,13 @@ const columns: Column<Source>[] = [
     cell: (s) =>
       s.state?.problem ? (
         <Chip tone="bad" icon="failed" title={s.state.problem.detail}>
-          {s.state.problem.commit ? 'A newer commit was refused' : 'Cannot be followed'}
+          {s.state.problem.commit ? 'Latest commit rejected' : 'Sync failed'}
         </Chip>
       ) : (
         <span className="muted">{s.state?.runbooks ?? 0} runbooks</span>
       ),
   },
-  { name: 'Since', className: 'wide', look: 'muted', cell: (s) => <Ago at={s.state?.taken_at ?? s.updated_at} /> },
+  { name: 'Updated', className: 'wide', look: 'muted', cell: (s) => <Ago at={s.state?.taken_at ?? s.updated_at} /> },
 ]
 
 function Sources() {
@@ -60,17 +60,17 @@ function Sources() {
   const sources = usePages(['sources'], (cursor, signal) => get('/api/v1/sources', { params: { query: { limit: 100, cursor } }, signal }))
   return (
     <ListPage
-      title="Sources"
+      title="Repositories"
       list={sources}
       tools={
         me.can('admin') && (
-          <Add text="Add a source" form={(close) => <SourceForm onClose={close} onDone={(source) => void navigate({ to: '/sources', search: { name: source.name } })} />} />
+          <Add text="Add repository" form={(close) => <SourceForm onClose={close} onDone={(source) => void navigate({ to: '/sources', search: { name: source.name } })} />} />
         )
       }
       table={(items) => <Table kind="source" id={(s) => s.name} rows={items} columns={columns} className="rows" />}
       empty={
-        <Empty icon="runbooks" title="No repository is followed">
-          <p>Runbooks that lie in a git repository are in force here as soon as they are merged there.</p>
+        <Empty icon="runbooks" title="No repositories">
+          <p>Sync runbooks from a Git repository. Changes go live when merged.</p>
         </Empty>
       }
     />

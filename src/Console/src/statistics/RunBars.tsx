@@ -18,9 +18,9 @@ export function RunBars({ label, edges, filters, onRange }: Props) {
       {bars ? (
         <Histogram label={label} bars={bars} when={rangeText} ticks={ticksOf(edges)} onRange={onRange} />
       ) : (
-        <p className="histogram-lane faint">{error ? 'No run could be counted.' : 'Loading…'}</p>
+        <p className="histogram-lane faint">{error ? 'Could not load run counts.' : 'Loading…'}</p>
       )}
-      {countedSince !== undefined && <p className="small muted">There are too many to count them all: complete since {rangeText(countedSince, countedSince)}.</p>}
+      {countedSince !== undefined && <p className="small muted">There are too many runs to count them all. Counts are complete from {rangeText(countedSince, countedSince)} onward.</p>}
     </>
   )
 }

@@ -16,14 +16,14 @@ export function LastDay({ history }: { history: CapacityHistory }) {
     const samples = timeline(history.samples)
     const slots: Series[] = [
       { label: 'In use', shape: 'area', tone: 'run', values: samples.map((s) => s.used) },
-      { label: 'All slots', shape: 'dashes', tone: 'calm', values: samples.map((s) => s.slots) },
+      { label: 'Total slots', shape: 'dashes', tone: 'calm', values: samples.map((s) => s.slots) },
     ]
-    const queue: Series[] = [{ label: 'Runs in the queue', shape: 'area', tone: 'wait', values: samples.map((s) => s.queued) }]
+    const queue: Series[] = [{ label: 'Queued runs', shape: 'area', tone: 'wait', values: samples.map((s) => s.queued) }]
     return { samples, times: samples.map((s) => s.at), slots, queue }
   }, [history])
   const most = Math.max(0, ...history.samples.map((s) => s.queued))
   const at = (n: number) => new Date(plot.samples[n]!.at * 1000).toLocaleTimeString('en-GB', { hour: '2-digit', minute: '2-digit' })
-  const read = (n: number, text: (s: (typeof plot.samples)[number]) => string) => `${at(n)}: ${plot.samples[n]!.slots === null ? 'not measured' : text(plot.samples[n]!)}`
+  const read = (n: number, text: (s: (typeof plot.samples)[number]) => string) => `${at(n)}: ${plot.samples[n]!.slots === null ? 'no data' : text(plot.samples[n]!)}`
   return (
     <div className="worker-history">
       <section className="panel" aria-label="Slots in use">
@@ -32,16 +32,16 @@ export function LastDay({ history }: { history: CapacityHistory }) {
           <span className="small muted">last 24 hours</span>
         </header>
         <div className="inside">
-          <Plot times={plot.times} series={plot.slots} summary="Slots in use within 24 hours" unit={String} scale="whole" read={(n) => read(n, (s) => `${s.used} of ${s.slots}`)} height={130} />
+          <Plot times={plot.times} series={plot.slots} summary="Slots in use over the last 24 hours" unit={String} scale="whole" read={(n) => read(n, (s) => `${s.used} of ${s.slots}`)} height={130} />
         </div>
       </section>
       <section className="panel" aria-label="Queue">
         <header>
           <h2 className="grow">Queue</h2>
-          <span className="small muted">{most === 0 ? 'nobody waited' : `at most ${most.toLocaleString('en')}`}</span>
+          <span className="small muted">{most === 0 ? 'no runs were queued' : `peak: ${most.toLocaleString('en')}`}</span>
         </header>
         <div className="inside">
-          <Plot times={plot.times} series={plot.queue} summary="Runs in the queue within 24 hours" unit={String} scale="whole" read={(n) => read(n, (s) => count(s.queued ?? 0, 'run'))} height={130} />
+          <Plot times={plot.times} series={plot.queue} summary="Queued runs over the last 24 hours" unit={String} scale="whole" read={(n) => read(n, (s) => count(s.queued ?? 0, 'run'))} height={130} />
         </div>
       </section>
     </div>

@@ -31,9 +31,9 @@ export function WorkersPage() {
       </div>
       {items.length === 0 && !workers.isPending && (
         <div className="panel">
-          <Empty icon="workers" title="No worker has registered">
+          <Empty icon="workers" title="No workers registered">
             <p>
-              Runs wait until one comes. <code>./cavra worker enroll NAME --out DIR</code> writes what a new one needs.
+              Runs stay queued until a worker registers. To set one up, run <code>./cavra worker enroll NAME --out DIR</code>.
             </p>
           </Empty>
         </div>
@@ -73,13 +73,13 @@ function Card({ worker, running, failure }: CardProps) {
             <Ago at={worker.last_heartbeat_at} />
             {worker.round_trip_ms != null && <span className="faint"> · Latency {worker.round_trip_ms} ms</span>}
           </dd>
-          <dt>Lost a run</dt>
-          <dd>{failure ? <Failure failure={failure} /> : <span className="muted">not in 24 hours</span>}</dd>
-          <dt>Serves</dt>
+          <dt>Last lost run</dt>
+          <dd>{failure ? <Failure failure={failure} /> : <span className="muted">none in the last 24 hours</span>}</dd>
+          <dt>Environments</dt>
           <dd>{worker.environments.join(', ')}</dd>
-          <dt>Can</dt>
-          <dd>{worker.capabilities.join(', ') || 'nothing special'}</dd>
-          <dt>Segment</dt>
+          <dt>Capabilities</dt>
+          <dd>{worker.capabilities.join(', ') || 'none'}</dd>
+          <dt>Network segment</dt>
           <dd>{worker.network_segment}</dd>
           <dt>Sandbox</dt>
           <dd>{worker.sandbox.join(', ') || 'none'}</dd>
@@ -88,7 +88,7 @@ function Card({ worker, running, failure }: CardProps) {
         </dl>
         <div className="row">
           <Link to="/executions" search={{ worker: worker.worker_id }} className="button small">
-            Its runs
+            View runs
           </Link>
           {worker.state === 'offline' ? <Unregister worker={worker} /> : <Drain worker={worker} />}
         </div>
@@ -100,7 +100,7 @@ function Card({ worker, running, failure }: CardProps) {
 /** The sessions whose steps it executes now, and the others that it holds. */
 function Running({ worker, running }: { worker: Worker; running: Session[] }) {
   const others = worker.sessions.filter((id) => !running.some((r) => r.session_id === id))
-  if (worker.sessions.length === 0) return <p className="muted small">Runs nothing now</p>
+  if (worker.sessions.length === 0) return <p className="muted small">No active runs</p>
   return (
     <ul className="worker-runs">
       {running.slice(0, mostShown).map((r) => (
@@ -117,7 +117,7 @@ function Running({ worker, running }: { worker: Worker; running: Session[] }) {
       ))}
       {others.length > 0 && (
         <li className="row wrap small">
-          Holds{' '}
+          Also assigned:{' '}
           {others.slice(0, mostShown).map((id) => (
             <Link key={id} to="/executions/$id" params={{ id: String(id) }}>
               #{id}
@@ -153,7 +153,7 @@ function Load({ worker }: { worker: Worker }) {
         <span className="grow muted">Load</span>
         <span>
           {taken(worker)} of {worker.max_concurrency} slots
-          {worker.waiting > 0 && <span className="muted">, {worker.waiting} waiting for a person</span>}
+          {worker.waiting > 0 && <span className="muted">, {worker.waiting} waiting for a user</span>}
         </span>
       </div>
       <meter min={0} max={worker.max_concurrency} value={taken(worker)} aria-label={`Load ${taken(worker)} of ${worker.max_concurrency}`} />
@@ -170,7 +170,7 @@ function Unregister({ worker }: { worker: Worker }) {
     await post('/api/v1/workers/{id}/unregister', { params: { path: { id: worker.worker_id } }, body: { reason } })
     await queries.invalidateQueries({ queryKey: ['workers'] })
   }
-  const effect = 'It leaves the list, and its name is free for another key. One that still runs registers again.'
+  const effect = 'The worker is removed, and its name can be reused with another key. If the worker is still running, it registers again.'
   return (
     <button type="button" className="button small" onClick={() => confirm({ title: `Unregister ${worker.worker_id}?`, effect, verb: 'Unregister', run })}>
       Unregister
@@ -194,12 +194,12 @@ function Drain({ worker }: { worker: Worker }) {
       onClick={() =>
         confirm(
           draining
-            ? { title: `Let ${worker.worker_id} take work again?`, effect: 'New runs may be given to it at once.', verb: 'Take work again', run: change }
-            : { title: `Drain ${worker.worker_id}?`, effect: `It finishes what it has (${worker.current_load}) and takes nothing new.`, verb: 'Drain', run: change },
+            ? { title: `Stop draining ${worker.worker_id}?`, effect: 'The worker can be assigned new runs immediately.', verb: 'Stop draining', run: change }
+            : { title: `Drain ${worker.worker_id}?`, effect: `The worker finishes its current runs (${worker.current_load}) and accepts no new ones.`, verb: 'Drain', run: change },
         )
       }
     >
-      {draining ? 'Take work again' : 'Drain'}
+      {draining ? 'Stop draining' : 'Drain'}
     </button>
   )
 }

@@ -53,7 +53,7 @@ function AgainOnSome({ session }: { session: Session }) {
   if (all.length < 2 || remaining.length === 0) return null
   return (
     <Link to="/executions/new" search={{ again: session.session_id, runbook: session.runbook_id, hosts: remaining.join(', ') }} className="button small">
-      {failed.length === remaining.length ? 'Only the failed hosts' : 'Only the hosts that are left'}
+      {failed.length === remaining.length ? 'Rerun on failed hosts' : 'Rerun on remaining hosts'}
     </Link>
   )
 }

@@ -4,6 +4,7 @@ import type { Rule } from '../api/request'
 import type { Approval, ApprovalItem, Session } from '../api/shapes'
 import { UnderGlass } from '../approvals/ApprovalCard'
 import { Asked } from '../approvals/Asked'
+import { ConfidenceHint } from '../approvals/ConfidenceHint'
 import { Decide } from '../approvals/Decide'
 import { glassFor, useBreakGlass } from '../approvals/glass'
 import { quorumProgress, quorumText } from '../approvals/quorum'
@@ -33,14 +34,14 @@ export function ApprovalBanner({ session, approval }: { session: Session; approv
         <h2>
           {steps.length === 1 ? (
             <>
-              Step {steps[0]!.step_number} needs approval: <UserText>{steps[0]!.name}</UserText>
+              Step {steps[0]!.step_number} requires approval: <UserText>{steps[0]!.name}</UserText>
             </>
           ) : (
-            `Steps ${stepNumbers(approval.step_numbers)} need approval`
+            `Steps ${stepNumbers(approval.step_numbers)} require approval`
           )}
         </h2>
         {approval.expires_at && (
-          <span className="countdown" title="Afterwards it escalates to others">
+          <span className="countdown" title="Time left before the request is escalated to other approvers">
             <Icon name="clock" size={14} /> <Countdown to={approval.expires_at} /> left
           </span>
         )}
@@ -48,7 +49,7 @@ export function ApprovalBanner({ session, approval }: { session: Session; approv
       <div className="approval-body">
         <div className="stack">
           {glass && <UnderGlass glass={glass} eligible={!!item?.eligible} />}
-          {asked ? <Asked item={asked} isNamed={false} /> : error ? <Wrong>{`What would run could not be read: ${error.message}`}</Wrong> : <p className="muted">Loading…</p>}
+          {asked ? <Asked item={asked} isNamed={false} /> : error ? <Wrong>{`Could not load the steps to approve: ${error.message}`}</Wrong> : <p className="muted">Loading…</p>}
           {session.origin?.reason && (
             <p>
               <UserText>{askerOf(session).name}</UserText>: “<UserText>{session.origin.reason}</UserText>”
@@ -93,28 +94,29 @@ function Grounds({ item, steps, rules, digest }: GroundsProps) {
         {steps.some((s) => s.destructive) && <Chip tone="bad">destructive</Chip>}
         {steps.some((s) => s.irreversible) && (
           <Chip tone="bad" icon="noReturn">
-            cannot be taken back
+            irreversible
           </Chip>
         )}
       </dd>
       {rules.length > 0 && (
         <>
-          <dt>Why you are asked</dt>
+          <dt>Rules</dt>
           <dd>
             {rules.map((r) => (
               <div key={r.id}>
                 {r.reason} <span className="faint mono">{r.id}</span>
               </div>
             ))}
+            <ConfidenceHint rules={rules} />
           </dd>
         </>
       )}
       <dt>Digest</dt>
       <dd className="row">
-        <span className="mono" title={`${digest}: of the command, targets, sandbox, credentials, rollback and versions. If any of them changes, this approval is void.`}>
+        <span className="mono" title={`${digest}. This approval becomes invalid if the command, targets, sandbox, credentials, rollback or versions change.`}>
           {short(digest)}
         </span>
-        <Copy text={digest} label="Copy the whole digest" />
+        <Copy text={digest} label="Copy full digest" />
       </dd>
     </dl>
   )
@@ -123,14 +125,14 @@ function Grounds({ item, steps, rules, digest }: GroundsProps) {
 function Quorum({ session, approval, item }: { session: number; approval: Approval; item: ApprovalItem | undefined }) {
   return (
     <dl className="facts">
-      <dt>Needs</dt>
+      <dt>Requires</dt>
       <dd>
         {quorumText(approval.quorum)} <span className="muted">({quorumProgress(approval.quorum, approval.votes)})</span>
       </dd>
       <Votes approval={approval} />
       {item && item.may_decide.length > 0 && (
         <>
-          <dt>May decide</dt>
+          <dt>Approvers</dt>
           <dd>
             <People names={item.may_decide} />
             <RunPeople session={session} />

@@ -42,11 +42,11 @@ export function Cause({ session, stream, past, wait, onError }: Props) {
   if (wait)
     return (
       <p className="outcome tone-hold">
-        {wait.locks[0] ? <Holder lock={wait.locks[0]} /> : `Waits for ${wait.waiting_for}`}
-        {wait.queue_position !== null && `, place ${wait.queue_position} in the queue`}
+        {wait.locks[0] ? <Holder lock={wait.locks[0]} /> : `Waiting for ${wait.waiting_for}`}
+        {wait.queue_position !== null && `, position ${wait.queue_position} in the queue`}
         {wait.next_try_at && (
           <>
-            , next try in <Countdown to={wait.next_try_at} />
+            , retrying in <Countdown to={wait.next_try_at} />
           </>
         )}
       </p>
@@ -54,7 +54,7 @@ export function Cause({ session, stream, past, wait, onError }: Props) {
   if (!past && session.stopping)
     return (
       <p className="outcome tone-hold">
-        Stopping: <UserText>{session.stopping.effect}</UserText>; asked{' '}
+        Stopping: <UserText>{session.stopping.effect}</UserText>. Requested{' '}
         {session.stopped_by && (
           <>
             by <UserText>{session.stopped_by}</UserText>

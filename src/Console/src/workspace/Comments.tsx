@@ -23,7 +23,7 @@ export function Comments({ session, comments, past, writing }: Props) {
   return (
     <section className="comments" aria-label="Comments">
       <h2>Comments</h2>
-      {comments.length === 0 && <p className="muted">Nobody has commented on this run{past && ' by then'}.</p>}
+      {comments.length === 0 && <p className="muted">No comments{past && ' at this point in the run'}.</p>}
       <ol>
         {comments.map((comment) => (
           <Entry key={comment.comment_id} session={session} comment={comment} mine={!past && comment.author === me.subject} />
@@ -51,8 +51,8 @@ function Entry({ session, comment, mine }: { session: number; comment: Comment; 
             className="button quiet small"
             onClick={() =>
               confirm({
-                title: 'Withdraw the comment?',
-                effect: 'Its text is removed for good. That you commented, and when, stays.',
+                title: 'Withdraw this comment?',
+                effect: 'The text is permanently deleted. Your name and the time of the comment remain visible.',
                 verb: 'Withdraw',
                 needsReason: false,
                 run: () => withdraw.mutateAsync(comment.comment_id),
@@ -108,7 +108,7 @@ function Write({ session, writing }: { session: number; writing: boolean }) {
         <button type="submit" className="button primary small" disabled={text.trim() === '' || add.isPending}>
           {add.isPending ? 'Sending…' : 'Comment'}
         </button>
-        <span className="hint">It cannot be changed afterwards, only withdrawn. It is part of the run’s evidence.</span>
+        <span className="hint">Comments become part of the run’s evidence. You can withdraw a comment, but you cannot edit it.</span>
       </div>
     </form>
   )

@@ -23,14 +23,14 @@ export function Compare({ session }: { session: Session }) {
   const good = useOther(session, 'completed', true)
   const any = useOther(session, undefined, good === null)
   const last = good ?? any
-  const why = good ? 'the last that ended well' : 'the last one; none has ended well'
+  const why = good ? 'the last completed run' : 'the latest run (no other run has completed)'
   return (
     <Link
       to="/executions/compare"
       search={{ a: last?.session_id, b: session.session_id }}
       className="button quiet small"
       aria-label="Compare"
-      title={last ? `Compare with run ${last.session_id}, ${why}` : 'Compare: this runbook has no other run'}
+      title={last ? `Compare with run ${last.session_id}, ${why}` : 'This runbook has no other runs to compare with'}
     >
       <Icon name="compare" size={15} />
     </Link>

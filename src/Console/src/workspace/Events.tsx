@@ -5,7 +5,7 @@ import type { Session, SessionEvent, StepHost } from '../api/shapes'
 import { voteRight } from '../approvals/right'
 import { Copy } from '../design/Copy'
 import { Icon } from '../design/Icon'
-import { plain } from '../design/states'
+import { lookOf, plain, sessionLooks } from '../design/states'
 import { timeOfDay } from '../design/Time'
 import { matches } from '../shell/Palette'
 
@@ -28,10 +28,10 @@ export function Events({ events, session }: { events: readonly SessionEvent[]; s
       <div className="output-bar">
         <div className="search grow">
           <Icon name="search" size={14} />
-          <input className="input" type="search" data-search placeholder="Search the events" aria-label="Search the events" value={query} onChange={(e) => setQuery(e.target.value)} />
+          <input className="input" type="search" data-search placeholder="Search events" aria-label="Search events" value={query} onChange={(e) => setQuery(e.target.value)} />
         </div>
         <span className="small muted nowrap">
-          {shown.length} of {session.last_event_seq}, output left out
+          {shown.length} of {session.last_event_seq} events (output events are hidden)
         </span>
       </div>
       <div ref={box} className="events-box" tabIndex={0} role="region" aria-label="Events">
@@ -51,7 +51,7 @@ export function Events({ events, session }: { events: readonly SessionEvent[]; s
                   <div className="event-body stack tight">
                     <div className="row">
                       <button type="button" className="button small" onClick={() => void navigate({ search: (s) => ({ ...s, at: event.event_id }) })}>
-                        <Icon name="clock" size={14} /> Show the run as it was then
+                        <Icon name="clock" size={14} /> View the run at this event
                       </button>
                       <Copy text={location.href} label="Copy a link to this event" icon="link" />
                     </div>
@@ -74,7 +74,7 @@ function summary(event: SessionEvent): string {
   const p = event.payload
   const parts = [
     event.step_number && `step ${event.step_number}`,
-    p['from'] !== p['to'] && p['to'] && `now ${plain(String(p['to']))}`,
+    p['from'] !== p['to'] && p['to'] && `now ${lookOf(sessionLooks, String(p['to'])).word.toLowerCase()}`,
     p['reason'] && plain(String(p['reason'])),
     p['verdict'] && plain(String(p['verdict'])),
     event.event === 'approval.vote' && `${String(p['by'])} ${p['approved'] ? 'approved' : 'rejected'}${voteRight(String(p['quorum'] ?? ''), p as { held?: string[] })}`,

@@ -16,8 +16,8 @@ export function Evidence({ session, last }: { session: Session; last: number }) 
   return (
     <div className="stack evidence">
       <section className="stack tight">
-        <h2>Through time</h2>
-        <p className="muted">Header, steps, output, timeline and plan as they stood after any event. Nothing is changed by looking.</p>
+        <h2>Run history</h2>
+        <p className="muted">View the run as it was after any event, including its steps, output, timeline and plan. This does not change the run.</p>
         <div className="row">
           <input
             type="range"
@@ -45,26 +45,28 @@ function Chain({ session, last }: { session: Session; last: number }) {
   const found = chain.data
   return (
     <section className="stack tight">
-      <h2>The chain</h2>
-      <p className="muted">Each event holds the hash of the one before it: whoever changes, removes or adds one breaks the chain.</p>
+      <h2>Hash chain</h2>
+      <p className="muted">Each event contains the hash of the previous event. Changing, removing or inserting an event breaks the chain.</p>
       {chain.error && (
         <Note tone="wait" icon="waiting">
-          The chain could not be checked: {chain.error.message}
+          Could not verify the hash chain: {chain.error.message}
         </Note>
       )}
-      {!found && !chain.error && <Note icon="running">Checking…</Note>}
+      {!found && !chain.error && <Note icon="running">Verifying…</Note>}
       {found?.intact && (
         <Note tone="ok" icon="completed">
-          <strong>Intact.</strong> The API hashed {found.events === 1 ? 'the stored event' : `all ${count(found.events, 'stored event')}`} again.
-          {last >= found.events ? ' This page received the same ones, without a gap.' : ` ${last} of them have arrived on this page so far.`}
+          <strong>Intact.</strong> Hash chain verified
+          for {found.events === 1 ? 'the stored event' : `all ${count(found.events, 'stored event')}`}.
+          {last >= found.events ? ' This page received the same events, with no gaps.' : ` This page has received ${last} of them so far.`}
           <div className="faint small">
-            Head <code className="mono hash">{found.head}</code>
+            Latest hash: <code className="mono hash">{found.head}</code>
           </div>
         </Note>
       )}
       {found?.break && (
         <Note tone="bad" icon="failed">
-          <strong>Broken at event {found.break.event_id}:</strong> {found.break.reason}. Do not rely on this record; tell whoever owns the database, and keep the signed evidence.
+          <strong>Broken at event {found.break.event_id}:</strong> {found.break.reason}. Do not rely on this record. Notify your database
+          administrator and keep the signed evidence.
         </Note>
       )}
     </section>
@@ -76,18 +78,18 @@ function Export({ session }: { session: number }) {
   return (
     <section className="stack tight">
       <h2>Signed evidence</h2>
-      <p className="muted">Events, decisions, approvals, credential leases and output in one file, signed by this installation and anchored. Anybody with its public key can verify it offline:</p>
+      <p className="muted">One file with the run’s events, policy decisions, approvals, credential leases and output, signed by this instance and anchored. Anyone with the instance’s public key can verify it offline:</p>
       <code className="command">./cavra evidence verify {evidenceFile(session)}</code>
       {isAllowed ? (
         <div className="row">
           <button type="button" className="button" disabled={saving.isPending} onClick={() => saving.mutate()}>
-            <Icon name="download" /> {saving.isPending ? 'Collecting…' : 'Download'}
+            <Icon name="download" /> {saving.isPending ? 'Preparing…' : 'Download'}
           </button>
-          {saving.data && <span className="muted">Saved, {saving.data}. The download stands in the audit log.</span>}
+          {saving.data && <span className="muted">Downloaded ({saving.data}). The download is recorded in the audit log.</span>}
         </div>
       ) : (
         <p className="muted row">
-          <Icon name="info" /> Operators and auditors can take it away.
+          <Icon name="info" /> You need the operator or auditor role to download evidence.
         </p>
       )}
       <Wrong>{saving.error?.message}</Wrong>

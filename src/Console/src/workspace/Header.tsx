@@ -29,8 +29,8 @@ interface Props {
   onComment: (() => void) | undefined
 }
 
-const blocked: StateLook = { word: 'Blocked', icon: 'paused', tone: 'hold' }
-const asks: StateLook = { word: 'Needs an answer', icon: 'waiting', tone: 'wait' }
+const blocked = (state: string): StateLook => ({ word: `${lookOf(sessionLooks, state).word} (blocked)`, icon: 'paused', tone: 'hold' })
+const asks: StateLook = { word: 'Paused (needs answer)', icon: 'waiting', tone: 'wait' }
 
 // It has a line of its own on a telephone.
 const longTicket = 18
@@ -39,7 +39,7 @@ const longTicket = 18
 export function Header({ session, stream, then, wait, comments, onError, onComment }: Props) {
   // An open request for approval tells it in full.
   const reason = then === undefined && session.state === 'waiting_for_approval' ? null : session.origin?.reason
-  const look = wait?.locks.length ? blocked : then === undefined && openQuestion(session) ? asks : lookOf(sessionLooks, session.state)
+  const look = wait?.locks.length ? blocked(session.state) : then === undefined && openQuestion(session) ? asks : lookOf(sessionLooks, session.state)
   return (
     <header className={`workspace-header tone-line-${look.tone}`}>
       <div className="run-line">
@@ -84,7 +84,7 @@ function Time({ session, then }: { session: Session; then: string | undefined })
       <Icon name="clock" size={14} />
       <Took session={session} then={then} />
       {!live(session) && usual?.ms != null && usual.runs > 1 && (
-        <span className="faint" title={`The median of the last ${usual.runs} completed runs`}>
+        <span className="faint" title={`Median of the last ${usual.runs} completed runs`}>
           usually {duration(usual.ms)}
         </span>
       )}
@@ -101,7 +101,7 @@ function WorkerHealth({ session, present }: { session: Session; present: boolean
   return (
     <Link to="/workers" className="row">
       {look && (
-        <span className={`tone-${look.tone}`} title={`Worker is ${look.word.toLowerCase()}`}>
+        <span className={`tone-${look.tone}`} title={`Worker status: ${look.word.toLowerCase()}`}>
           <Icon name={look.icon} size={14} />
         </span>
       )}

@@ -23,7 +23,8 @@ export function Holder({ lock }: { lock: TargetLockView }) {
   const paused = usePaused(holder).data
   return (
     <>
-      Waits for <UserText>{holder?.ticket_id ?? `run ${lock.held_by_session}`}</UserText>, which has <UserText>{lock.target.replace(/^host:/, '')}</UserText>
+      Waiting for <UserText>{holder?.ticket_id ?? `run ${lock.held_by_session}`}</UserText>, which holds the lock on{' '}
+      <UserText>{lock.target.replace(/^host:/, '')}</UserText>
       {holder?.state === 'paused' && paused && (
         <>
           {' '}

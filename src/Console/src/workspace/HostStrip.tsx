@@ -22,7 +22,7 @@ export function HostStrip({ session, chosen, onChoose }: Props) {
   const isLong = hosts.length > mostListed
   const named = isLong ? hosts.filter((h) => h.group === 'failed' || h.group === 'running').slice(0, mostListed) : hosts
   return (
-    <section className="host-strip" aria-label="Hosts of the run">
+    <section className="host-strip" aria-label="Hosts in this run">
       {isLong && (
         <span className="pips" aria-hidden>
           {counts.map((c) => (

@@ -1,6 +1,6 @@
 import { useState } from 'react'
 import type { Step } from '../api/shapes'
-import { plain } from '../design/states'
+import { lookOf, stepLooks } from '../design/states'
 
 const most = 100
 
@@ -42,5 +42,5 @@ function Part({ steps, isNear, children }: { steps: readonly Step[]; isNear: boo
 export function standing(steps: readonly Pick<Step, 'state'>[]): string {
   const counts = new Map<string, number>()
   for (const { state } of steps) counts.set(state, (counts.get(state) ?? 0) + 1)
-  return [...counts].map(([state, count]) => `${count} ${plain(state)}`).join(', ')
+  return [...counts].map(([state, count]) => `${count} ${lookOf(stepLooks, state).word.toLowerCase()}`).join(', ')
 }

@@ -18,12 +18,12 @@ export function KeptFiles({ session, step, host }: { session: number; step: Step
   if (files.length === 0) return null
   return (
     <>
-      <dt>Kept files</dt>
+      <dt>Artifacts</dt>
       <dd className="stack tight">
         {files.slice(0, mostShown).map((f) => (
           <Saved key={`${f.host ?? ''}/${f.file.name}`} session={session} {...f} />
         ))}
-        {files.length > mostShown && <span className="muted">{(files.length - mostShown).toLocaleString('en')} more: choose a host, or `cavra run files {session}`</span>}
+        {files.length > mostShown && <span className="muted">{(files.length - mostShown).toLocaleString('en')} more. Select a host, or use `cavra run files {session}`.</span>}
       </dd>
     </>
   )
@@ -36,10 +36,10 @@ function Saved({ session, host, file }: { session: number; host: string | undefi
   return (
     <div className="row wrap">
       <button type="button" className="button small" onClick={() => saving.mutate()} disabled={saving.isPending}>
-        <Icon name="download" size={14} /> {saving.isPending ? 'Saving…' : <UserText>{host ? `${host}: ${file.name}` : file.name}</UserText>}
+        <Icon name="download" size={14} /> {saving.isPending ? 'Downloading…' : <UserText>{host ? `${host}: ${file.name}` : file.name}</UserText>}
       </button>
       <span className="faint small">
-        {bytes(file.size)}, SHA-256 <span className="mono">{short(file.sha256)}</span> <Copy text={file.sha256} label="Copy the whole digest" />
+        {bytes(file.size)}, SHA-256 <span className="mono">{short(file.sha256)}</span> <Copy text={file.sha256} label="Copy full digest" />
       </span>
       {saving.error && <span className="tone-bad">{saving.error.message}</span>}
     </div>

@@ -86,8 +86,8 @@ function Failure({ session, step, stream }: { session: Session; step: Step; stre
   if (step.reason === 'cancelled')
     return (
       <>
-        <strong>Stopped in {name}</strong>
-        {step.outcome === 'unknown' && '; whether it did its work is unknown'}.{' '}
+        <strong>Stopped during {name}</strong>
+        {step.outcome === 'unknown' && '; the step’s outcome is unknown'}.{' '}
       </>
     )
   return (

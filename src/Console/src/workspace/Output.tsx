@@ -55,8 +55,8 @@ export function Output({ session, stream, at, follow, onFollow: setFollow }: Pro
             className="input"
             type="search"
             data-search
-            placeholder="Search the output"
-            aria-label="Search the output"
+            placeholder="Search output"
+            aria-label="Search output"
             value={found.text}
             onChange={(e) => found.setText(e.target.value)}
             onKeyDown={(e) => {
@@ -68,7 +68,7 @@ export function Output({ session, stream, at, follow, onFollow: setFollow }: Pro
         </div>
         {found.text && (
           <span className="small muted nowrap" role="status">
-            {found.rows.length === 0 ? 'Nothing found' : `${found.at + 1} of ${found.rows.length.toLocaleString('en')}`}
+            {found.rows.length === 0 ? 'No matches' : `${found.at + 1} of ${found.rows.length.toLocaleString('en')}`}
             <button type="button" className="button quiet small" aria-label="Previous match" onClick={() => found.move(-1)}>
               <Icon name="up" size={14} />
             </button>
@@ -77,17 +77,17 @@ export function Output({ session, stream, at, follow, onFollow: setFollow }: Pro
             </button>
           </span>
         )}
-        <select className="input narrow" aria-label="Which stream" value={only} onChange={(e) => setOnly(e.target.value as Filter['stream'])}>
+        <select className="input narrow" aria-label="Output stream" value={only} onChange={(e) => setOnly(e.target.value as Filter['stream'])}>
           {Object.entries(streams).map(([id, name]) => (
             <option key={id} value={id}>
               {name}
             </option>
           ))}
         </select>
-        <button type="button" className="button small" aria-pressed={times} title="Show when each line was written" onClick={() => setTimes(!times)}>
-          <Icon name="clock" size={14} /> Times
+        <button type="button" className="button small" aria-pressed={times} title="Show a timestamp for each line" onClick={() => setTimes(!times)}>
+          <Icon name="clock" size={14} /> Timestamps
         </button>
-        <button type="button" className="button small" aria-pressed={follow} title="Stay at the newest line (f)" onClick={() => setFollow(!follow)}>
+        <button type="button" className="button small" aria-pressed={follow} title="Scroll to new output (f)" onClick={() => setFollow(!follow)}>
           <Icon name="down" size={14} /> Follow
         </button>
       </div>
@@ -109,7 +109,7 @@ export function Output({ session, stream, at, follow, onFollow: setFollow }: Pro
         marked={target}
         found={found.text}
         current={found.rows[found.at]}
-        empty={`${step === undefined ? 'Nothing' : `Nothing of step ${step}${host ? ` on ${host}` : ''}`} ${only === 'all' ? '' : `on ${only} `}${live(session) ? 'so far. What is written appears here at once.' : 'was written.'}`}
+        empty={`No ${only === 'all' ? 'output' : `${only} output`}${step === undefined ? '' : ` from step ${step}${host ? ` on ${host}` : ''}`}${live(session) ? ' yet' : ''}.`}
         onLine={(number, of) => {
           setFollow(false)
           void navigate({ search: (s) => ({ ...s, step: of, host: s.step === of ? s.host : undefined, line: number, tab: undefined }), replace: true })
@@ -119,15 +119,15 @@ export function Output({ session, stream, at, follow, onFollow: setFollow }: Pro
         <span>{count(rows.length, 'line')}</span>
         {step !== undefined && (
           <span>
-            of step {step}
+            from step {step}
             {host && ` on ${host}`}{' '}
             <button type="button" className="link" onClick={() => void navigate({ search: (s) => ({ ...s, step: undefined, host: undefined, line: undefined }), replace: true })}>
               show all steps
             </button>
           </span>
         )}
-        {at !== undefined && <span>as it was after event {at}</span>}
-        {step !== undefined && session.outputs[step]?.truncated && <span className="tone-wait">Cut at the limit for one step’s output.</span>}
+        {at !== undefined && <span>as of event {at}</span>}
+        {step !== undefined && session.outputs[step]?.truncated && <span className="tone-wait">Truncated: the step reached its output limit.</span>}
       </div>
     </div>
   )

@@ -22,8 +22,8 @@ export function Pace({ session }: { session: Session }) {
           min={0}
           max={1}
           value={share}
-          aria-label="Time taken, of the usual duration"
-          title={`Usually ${duration(usual.ms!)}: the median of the last ${usual.runs} runs that ended well`}
+          aria-label="Elapsed time compared with the usual duration"
+          title={`Usually ${duration(usual.ms!)} (median of the last ${usual.runs} completed runs)`}
         />
       )}
       <span className="row wrap">

@@ -27,27 +27,27 @@ export function PastNote({ at, past, now, problem, whole }: Props) {
         <div className="row wrap">
           <span className="grow">
             {problem ? (
-              `${problem} This is the run as it is now.`
+              `${problem} Showing the current state of the run.`
             ) : (
               <>
-                <strong>The run as it was after event {at}</strong>
-                {past?.time && `, at ${timeOfDay(past.time).slice(0, 8)}`}. Now: {lookOf(sessionLooks, now.state).word.toLowerCase()}.
-                {whole && ' Events and evidence are those of the whole run.'}
+                <strong>Viewing the run as of event {at}</strong>
+                {past?.time && `, at ${timeOfDay(past.time).slice(0, 8)}`}. Current state: {lookOf(sessionLooks, now.state).word.toLowerCase()}.
+                {whole && ' The Events and Evidence tabs always cover the whole run.'}
               </>
             )}
           </span>
           {!problem && (
             <>
               <button type="button" className="button small" disabled={at <= 1} onClick={() => go(at - 1)}>
-                Earlier
+                Previous event
               </button>
               <button type="button" className="button small" disabled={at >= now.last_event_seq} onClick={() => go(at + 1)}>
-                Later
+                Next event
               </button>
             </>
           )}
           <button type="button" className="button small" onClick={() => go(undefined)}>
-            Back to now
+            Back to latest
           </button>
         </div>
       </Note>

@@ -18,7 +18,7 @@ import { UserText } from './UserText'
 export function Plan({ session, events }: { session: Session; events: readonly SessionEvent[] }) {
   return (
     <div className="plan">
-      <p className="muted small">People are asked: {plain(session.validation_mode)}</p>
+      <p className="muted small">Approval mode: {plain(session.validation_mode)}</p>
       <Hundreds steps={session.steps} near={[session.current_step]}>{(step) => {
         const decided = decisionOf(events, step.step_number)
         const alone = nobodyAsked(session) && passedOver(events, step.step_number)
@@ -38,7 +38,7 @@ export function Plan({ session, events }: { session: Session; events: readonly S
             <dl className="facts">
               {!step.ask && (
                 <>
-                  <dt>Where</dt>
+                  <dt>Runs on</dt>
                   <dd>
                     <Where place={place} />
                   </dd>
@@ -46,7 +46,7 @@ export function Plan({ session, events }: { session: Session; events: readonly S
               )}
               {step.when && (
                 <>
-                  <dt>Only if</dt>
+                  <dt>Condition</dt>
                   <dd className="mono">
                     <Visible>{step.when}</Visible>
                   </dd>
@@ -54,7 +54,7 @@ export function Plan({ session, events }: { session: Session; events: readonly S
               )}
               <Fields fields={step.fields} />
               <dt>Approval</dt>
-              <dd>{alone ? <span className="tone-bad">{alone}</span> : step.approval_policy === 'none' ? 'nobody has to agree' : quorumText(step.approval_policy)}</dd>
+              <dd>{alone ? <span className="tone-bad">{alone}</span> : step.approval_policy === 'none' ? 'not required' : quorumText(step.approval_policy)}</dd>
               {approval && <Votes approval={approval} />}
               {!!decided?.rules.length && (
                 <>
@@ -66,7 +66,7 @@ export function Plan({ session, events }: { session: Session; events: readonly S
               )}
               <Sandbox step={step} />
               <dt>Rollback</dt>
-              <dd>{step.rollback ? <Command command={step.rollback.command} inline /> : step.irreversible ? 'none: this cannot be taken back' : 'none'}</dd>
+              <dd>{step.rollback ? <Command command={step.rollback.command} inline /> : step.irreversible ? 'none: this step is irreversible' : 'none'}</dd>
               {step.digest && (
                 <>
                   <dt>Digest</dt>
@@ -86,5 +86,5 @@ export function Plan({ session, events }: { session: Session; events: readonly S
 export function Verdict({ verdict }: { verdict: string }) {
   if (verdict === 'allow') return <Chip tone="ok">Allowed</Chip>
   if (verdict === 'deny') return <Chip tone="bad">Denied</Chip>
-  return <Chip tone="wait">{verdict === 'require_approval' ? 'Needs approval' : sentence(verdict)}</Chip>
+  return <Chip tone="wait">{verdict === 'require_approval' ? 'Requires approval' : sentence(verdict)}</Chip>
 }

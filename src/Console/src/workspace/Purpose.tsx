@@ -5,7 +5,7 @@ import { UserText } from './UserText'
 export function Purpose({ origin }: { origin: Session['origin'] }) {
   const said = [
     ['Expected outcome', origin?.expected_outcome],
-    ['Effect on security', origin?.security_effect],
+    ['Security impact', origin?.security_effect],
   ] as const
   return said.map(
     ([name, words]) =>

@@ -23,7 +23,8 @@ export function Question({ session, step, linked }: { session: Session; step: St
   return (
     <section className="approval question" aria-label="Question">
       <p role="status">
-        The earlier question is closed. {isUndone(step) ? 'The rollback of step' : 'Step'} {step.step_number} asks a new one: <UserText>{step.name}</UserText>
+        The previous question is closed. {isUndone(step) ? 'The rollback of step' : 'Step'} {step.step_number} has a new question:{' '}
+        <UserText>{step.name}</UserText>
       </p>
       <div className="row">
         <button type="button" className="button" onClick={() => setOpened(id)}>
@@ -51,20 +52,21 @@ function AnswerForm({ session, step, onAnswered }: { session: Session; step: Ste
       const question = { step_number: step.step_number, question_id: session.question_id ?? undefined }
       await run.answer(session.session_id, { ...question, notes: notes.trim() || undefined, ...('answer' in answer ? { values: given } : {}), ...answer })
       onAnswered()
-      toast('ok', 'completed', 'Answered.')
+      toast('ok', 'completed', 'Answer submitted.')
     } catch (e) {
       setProblem(e instanceof Error ? e.message : String(e))
     } finally {
       setBusy(false)
     }
   }
-  const couldNot = () => (notes.trim() === '' ? setProblem('Say why it could not be done.') : void send({ could_not: notes.trim() }))
+  const couldNot = () => (notes.trim() === '' ? setProblem('Add a comment to explain the failure.') : void send({ could_not: notes.trim() }))
   return (
     <section className="approval question" aria-label="Question">
       <div className="row wrap">
         <Icon name="waiting" size={18} />
         <h2>
-          {isUndone(step) ? 'Undoing step' : 'Step'} {step.step_number} asks{ask.by && <> {ask.by}</>}: <UserText>{step.name}</UserText>
+          {isUndone(step) ? 'The rollback of step' : 'Step'} {step.step_number} is waiting for an answer{ask.by && <> from {ask.by}</>}:{' '}
+          <UserText>{step.name}</UserText>
         </h2>
       </div>
       <Markdown text={ask.text} />
@@ -80,7 +82,7 @@ function AnswerForm({ session, step, onAnswered }: { session: Session; step: Ste
               onChange={(text) => setValues((all) => ({ ...all, [v.name]: text }))}
             />
           ))}
-          <Field label="Notes" hint="Kept with the answer; needed for Could not" lines value={notes} onChange={setNotes} />
+          <Field label="Comment" hint="Saved with your answer. Required if you mark the step as failed." lines value={notes} onChange={setNotes} />
           <Wrong>{problem}</Wrong>
           <div className="row wrap">
             {/* The second click of a double click could land on the next question. */}
@@ -90,12 +92,12 @@ function AnswerForm({ session, step, onAnswered }: { session: Session; step: Ste
               </button>
             ))}
             <button type="button" className="button" disabled={busy} onClick={couldNot}>
-              Could not
+              Mark as failed
             </button>
           </div>
         </div>
       ) : (
-        <p className="muted">Operators and approvers answer this.</p>
+        <p className="muted">You need the operator or approver role to answer.</p>
       )}
     </section>
   )

@@ -6,9 +6,9 @@ import { useDownload } from './download'
 export function SaveEvidence({ session }: { session: number }) {
   const { isAllowed, saving } = useDownload(session)
   if (!isAllowed) return null
-  const save = () => saving.mutate(undefined, { onError: (e) => toast('bad', 'failed', `The evidence was not saved. ${e.message}`) })
+  const save = () => saving.mutate(undefined, { onError: (e) => toast('bad', 'failed', `Could not download the evidence. ${e.message}`) })
   return (
-    <button type="button" className="button quiet small" aria-label="Save the evidence" title="Save the signed evidence" disabled={saving.isPending} onClick={save}>
+    <button type="button" className="button quiet small" aria-label="Download evidence" title="Download signed evidence" disabled={saving.isPending} onClick={save}>
       <Icon name="download" size={15} />
     </button>
   )

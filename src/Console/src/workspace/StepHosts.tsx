@@ -23,7 +23,7 @@ export function StepHosts({ step, chosen, onChoose }: Props) {
   if (hosts.length === 0) return null
   const over = isOver(step)
   return (
-    <section className="hosts stack tight" aria-label={`Hosts of step ${step.step_number}`}>
+    <section className="hosts stack tight" aria-label={`Hosts in step ${step.step_number}`}>
       <p className="small muted">
         {count(hosts.length, 'host')}: {hostsText(hosts, over)}
       </p>
@@ -55,9 +55,9 @@ function ManyHosts({ hosts, over, chosen, onChoose }: { hosts: readonly StepHost
       <div className="row">
         <div className="search grow">
           <Icon name="search" size={14} />
-          <input className="input" type="search" placeholder="Find a host" aria-label="Find a host of this step" value={text} onChange={(e) => setText(e.target.value)} />
+          <input className="input" type="search" placeholder="Find a host" aria-label="Find a host in this step" value={text} onChange={(e) => setText(e.target.value)} />
         </div>
-        <select className="input narrow" aria-label="Only hosts that are" value={group ?? ''} onChange={(e) => setGroup((e.target.value || null) as HostGroup | null)}>
+        <select className="input narrow" aria-label="Filter hosts by state" value={group ?? ''} onChange={(e) => setGroup((e.target.value || null) as HostGroup | null)}>
           <option value="">all</option>
           {(Object.keys(hostGroups) as HostGroup[])
             .filter((g) => counts[g] > 0 || g === group)
@@ -68,8 +68,8 @@ function ManyHosts({ hosts, over, chosen, onChoose }: { hosts: readonly StepHost
             ))}
         </select>
       </div>
-      {shown.length === 0 && <p className="small muted">No host fits.</p>}
-      <div ref={box} className="host-box" tabIndex={0} role="region" aria-label={`${count(shown.length, 'host')}, those that failed first`}>
+      {shown.length === 0 && <p className="small muted">No matching hosts.</p>}
+      <div ref={box} className="host-box" tabIndex={0} role="region" aria-label={`${count(shown.length, 'host')}, failed hosts first`}>
         <ul className="host-list" style={{ height: rows.getTotalSize() }}>
           {rows.getVirtualItems().map((item) => {
             const host = shown[item.index]!
@@ -88,7 +88,7 @@ function ManyHosts({ hosts, over, chosen, onChoose }: { hosts: readonly StepHost
 function HostRow({ host, over, chosen, onChoose }: { host: StepHost; over: boolean; chosen: boolean; onChoose: Props['onChoose'] }) {
   const bad = groupOf(host) === 'failed'
   return (
-    <button type="button" className="host" data-host={host.host} data-state={host.state} aria-pressed={chosen} title="Show the output of this host alone" onClick={() => onChoose(host.host)}>
+    <button type="button" className="host" data-host={host.host} data-state={host.state} aria-pressed={chosen} title="Show only this host’s output" onClick={() => onChoose(host.host)}>
       <span className="row wrap">
         <strong className="grow">{host.host}</strong>
         <Mark look={hostLook(host, over)} />

@@ -21,9 +21,9 @@ import { Sandbox } from './Sandbox'
 import { StepHosts } from './StepHosts'
 import { UserText } from './UserText'
 
-const phases: Record<string, string> = { precheck: 'Prechecks', main: 'Steps', postcheck: 'Postchecks' }
+const phases: Record<string, string> = { precheck: 'Pre-checks', main: 'Steps', postcheck: 'Post-checks' }
 
-const reasons: Record<string, string> = { allow: 'Why allowed', require_approval: 'Why approval', deny: 'Why denied' }
+const reasons: Record<string, string> = { allow: 'Allowed by', require_approval: 'Approval required by', deny: 'Denied by' }
 
 interface Choice {
   /** What was said until the moment that is shown. */
@@ -124,7 +124,7 @@ function Gates({ step, approval, alone }: { step: Step; approval: Approval | und
   const isUnusual = alone !== undefined || !!approval?.votes.some((v) => v.break_glass)
   const gate =
     alone ??
-    (agreed ? `Approved by ${approval.votes.map((v) => v.by + voteRight(approval.quorum, v)).join(', ') || 'policy'}` : `Needs ${quorumText(step.approval_policy)}`)
+    (agreed ? `Approved by ${approval.votes.map((v) => v.by + voteRight(approval.quorum, v)).join(', ') || 'policy'}` : `Requires approval: ${quorumText(step.approval_policy)}`)
   return (
     <span className="gates">
       {(alone || (step.approval_policy !== 'none' && step.approval_policy !== 'automatic')) && (
@@ -159,7 +159,7 @@ function StepDetail({ session, step, approval, alone, events, host, onHost }: Pi
         <KeptFiles session={session} step={step} host={host} />
         {step.when && step.state !== 'skipped' && (
           <>
-            <dt>Only if</dt>
+            <dt>Condition</dt>
             <dd className="mono">
               <Visible>{step.when}</Visible>
             </dd>
@@ -167,15 +167,15 @@ function StepDetail({ session, step, approval, alone, events, host, onHost }: Pi
         )}
         {step.rollout && (step.hosts ?? []).length > 1 && (
           <>
-            <dt>Order</dt>
+            <dt>Rolling update</dt>
             <dd>{rolloutText(step.rollout)}</dd>
           </>
         )}
         {!step.ask && (
           <>
-            <dt>Where</dt>
+            <dt>Runs on</dt>
             <dd>
-              {(step.hosts ?? []).length > 0 ? 'on the host, without a sandbox' : <Where place={{ connector: step.connector }} />}
+              {(step.hosts ?? []).length > 0 ? 'the host (no sandbox)' : <Where place={{ connector: step.connector }} />}
             </dd>
           </>
         )}

@@ -39,7 +39,7 @@ export function TimeSlider({ now, stream, at }: { now: Session; stream: SessionS
           min={1}
           max={last}
           value={value}
-          aria-label="Moment of the run that is shown"
+          aria-label="Run history position"
           aria-valuetext={value >= last ? 'now' : `${text}, event ${value} of ${last}`}
           onChange={(e) => setHeld(Number(e.target.value))}
         />

@@ -7,7 +7,7 @@ import type { Comment } from './useComments'
 import { timeSpans, type TimeSpan, type Track } from './spans'
 import { UserText } from './UserText'
 
-const legend: Record<Track, string> = { queue: 'Waiting for a worker', wait: 'Waiting for approval', run: 'Running', failed: 'Failed', rollback: 'Rolling back', pause: 'Paused' }
+const legend: Record<Track, string> = { queue: 'Queued', wait: 'Waiting for approval', run: 'Running', failed: 'Failed', rollback: 'Rolling back', pause: 'Paused' }
 const ticks = 5
 
 interface Props {
@@ -39,7 +39,7 @@ export function Timeline({ session, events, version, then, comments }: Props) {
           </span>
         ))}
       </div>
-      <div className="chart" role="table" aria-label="Where the time went">
+      <div className="chart" role="table" aria-label="Run timeline">
         <div className="chart-row axis" aria-hidden="true">
           <span />
           <span className="lane">

@@ -6,7 +6,7 @@ import { timesOf } from './times'
 /** Shorter waits are part of any run. */
 const noted = 2000
 
-/** How long a run took: "42 ms, after 1 min 10 s in the queue". */
+/** How long a run took: "42ms, after 1m 10s in the queue". */
 export function Took({ session, then, brief }: { session: Session; /** A past moment that is shown. */ then?: string | undefined; /** Without the wait. */ brief?: boolean }) {
   const now = useNow()
   const { took, waited, forPeople } = timesOf(session, then ? Date.parse(then) : now)

@@ -36,7 +36,7 @@ function CopyLink() {
       setTimeout(() => setDone(false), 1500)
     } catch {
       // Browsers give the clipboard to pages over HTTPS only.
-      toast('wait', 'link', 'The browser did not allow copying. The link stands in the address bar.')
+      toast('wait', 'link', 'Your browser blocked clipboard access. Copy the link from the address bar.')
     }
   }
   return (

@@ -15,7 +15,7 @@ export function Waiting({ wait }: { wait: Why | undefined }) {
               <Link to="/executions" search={{ worker: w.worker_id }} className="mono">
                 {w.worker_id}
               </Link>
-              : {w.fits ? 'fits' : (w.detail ?? plain(w.rule ?? w.state))}
+              : {w.fits ? 'eligible' : (w.detail ?? plain(w.rule ?? w.state))}
             </li>
           ))}
           {wait.workers.length === 0 && <li>No worker is registered for this environment.</li>}

@@ -164,7 +164,7 @@ function Workspace({ session, now, stream, problem, busy }: Props) {
         </section>
       </div>
       <p className="unseen" role="status" aria-live="polite">
-        Run {now.session_id} is {lookOf(sessionLooks, now.state).word.toLowerCase()}.{approval ? ' An approval is open.' : ''}
+        Run {now.session_id}: {lookOf(sessionLooks, now.state).word.toLowerCase()}.{approval ? ' An approval is pending.' : ''}
       </p>
     </div>
   )

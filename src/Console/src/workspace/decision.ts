@@ -18,5 +18,5 @@ export function decisionOf(events: readonly SessionEvent[], step: number): Decis
 export function passedOver(events: readonly SessionEvent[], step: number): string | undefined {
   const event = events.findLast(({ event, payload }) => event === 'approval.resolved' && (payload['step_numbers'] as number[] | undefined)?.includes(step))
   const isAlone = (event?.payload['rules'] as Rule[] | undefined)?.some((r) => r.id === 'emergency.alone')
-  return isAlone ? `Nobody was asked: an emergency change, in place of ${quorumText(String(event!.payload['quorum']))}` : undefined
+  return isAlone ? `Emergency change: bypassed the required approval (${quorumText(String(event!.payload['quorum']))})` : undefined
 }

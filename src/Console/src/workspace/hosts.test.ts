@@ -34,8 +34,8 @@ describe('withHosts', () => {
 
 describe('many hosts', () => {
   it('are told in numbers', () => {
-    expect(hostsText(many, false)).toBe('37 succeeded, 2 failed, 961 to go')
-    expect(hostsText(many, true)).toBe('37 succeeded, 2 failed, 961 not begun')
+    expect(hostsText(many, false)).toBe('37 succeeded, 2 failed, 961 pending')
+    expect(hostsText(many, true)).toBe('37 succeeded, 2 failed, 961 not run')
   })
   it('are found by name and state, those that failed first', () => {
     expect(sorted(many, '', null).slice(0, 3).map((h) => h.host)).toEqual(['web-38', 'web-39', 'web-40'])

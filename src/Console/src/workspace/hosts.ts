@@ -38,7 +38,7 @@ export const hostGroups: Record<HostGroup, { word: string; look: string }> = {
   failed: { word: 'failed', look: 'failed' },
   running: { word: 'running', look: 'running' },
   rolled_back: { word: 'rolled back', look: 'rolled_back' },
-  open: { word: 'to go', look: 'pending' },
+  open: { word: 'pending', look: 'pending' },
   succeeded: { word: 'succeeded', look: 'succeeded' },
 }
 
@@ -54,7 +54,7 @@ export function countHosts(hosts: readonly StepHost[]): Record<HostGroup, number
 /** As hosts go through them. */
 export const inOrder: readonly HostGroup[] = ['succeeded', 'failed', 'rolled_back', 'running', 'open']
 
-/** `37 succeeded, 2 failed, 961 to go`; once the step is over, what it did not come to is "not begun". */
+/** `37 succeeded, 2 failed, 961 pending`; once the step is over, what it did not come to is "not run". */
 export function hostsText(hosts: readonly StepHost[], over: boolean): string {
   const counts = countHosts(hosts)
   return inOrder
@@ -63,7 +63,7 @@ export function hostsText(hosts: readonly StepHost[], over: boolean): string {
     .join(', ')
 }
 
-export const wordOf = (group: HostGroup, over: boolean): string => (group === 'open' && over ? 'not begun' : hostGroups[group].word)
+export const wordOf = (group: HostGroup, over: boolean): string => (group === 'open' && over ? 'not run' : hostGroups[group].word)
 
 /** The hosts that fit what was typed and chosen, those that failed first. */
 export function sorted(hosts: readonly StepHost[], text: string, group: HostGroup | null): StepHost[] {
@@ -76,7 +76,7 @@ export function sorted(hosts: readonly StepHost[], text: string, group: HostGrou
     .map((h) => h.host)
 }
 
-export const hostLook = (host: StepHost, over: boolean): StateLook => (groupOf(host) === 'open' ? { word: over ? 'Not begun' : 'To go', icon: 'pending', tone: 'calm' } : hostResultLook(host))
+export const hostLook = (host: StepHost, over: boolean): StateLook => (groupOf(host) === 'open' ? { word: over ? 'Not run' : 'Pending', icon: 'pending', tone: 'calm' } : hostResultLook(host))
 
 /** A host of a run, over all steps that act on it. */
 export interface RunHost {

@@ -193,14 +193,14 @@ function markOf(event: SessionEvent, attempt: number): string | null {
     case 'execution.step.started':
       return `Step ${event.step_number} started${again}`
     case 'execution.step.completed':
-      return `Step ${event.step_number} succeeded after ${duration(Number(payload['execution_ms'] ?? 0))}`
+      return `Step ${event.step_number} succeeded in ${duration(Number(payload['execution_ms'] ?? 0))}`
     case 'execution.step.failed':
       if (isStopped(event)) return `Step ${event.step_number} ${String(payload['detail'] ?? 'stopped')}`
       return `Step ${event.step_number} ${payload['outcome'] === 'unknown' ? 'has an unknown outcome' : 'failed'}: ${failure(payload)}`
     case 'execution.step.skipped':
-      return `Step ${event.step_number} skipped: ${String(payload['detail'] ?? 'its condition does not hold')}`
+      return `Step ${event.step_number} skipped: ${String(payload['detail'] ?? 'its condition is false')}`
     case 'execution.step.filled':
-      return `Step ${event.step_number} has the values of earlier steps`
+      return `Step ${event.step_number} received values from earlier steps`
     case 'execution.rollback.started':
       return event.step_number ? `Rollback of step ${event.step_number} started` : 'Rollback started'
     case 'execution.rollback.completed':

@@ -6,7 +6,7 @@ export const sourceNames: Record<SessionSource, string> = {
   account: 'service account',
   agent: 'AI agent',
   schedule: 'schedule',
-  hook: 'hook',
+  hook: 'webhook',
 }
 
 /** Whether an AI agent asked in a person's name: then both are named. */

@@ -18,25 +18,25 @@ describe('a rollout', () => {
   it('can be stopped between its hosts, and says beforehand which one finishes', () => {
     const asked = commands()
     const { next, rest } = actionsOf(run('executing', [step]), asked)
-    expect([next?.word, ...rest.map((r) => r.word)]).toEqual(['Stop after this host', 'Stop now', 'Stop and roll back', 'Cancel'])
-    expect(next?.ask.effect).toBe('web-2 finishes. web-3 will not begin until somebody continues.')
+    expect([next?.word, ...rest.map((r) => r.word)]).toEqual(['Pause after this host', 'Pause now', 'Stop and roll back', 'Cancel run'])
+    expect(next?.ask.effect).toBe('web-2 will finish first. web-3 will not start until someone resumes the run.')
     void next?.ask.run('why', '')
     expect(asked.pause).toHaveBeenCalledWith(7, 'why', 'host')
   })
   it('that stops already may only be stopped at once', () => {
-    expect(words(run('executing', [step], { stopping: { reason: 'x', effect: 'y' } }))).toEqual([undefined, 'Stop now', 'Stop and roll back', 'Cancel'])
+    expect(words(run('executing', [step], { stopping: { reason: 'x', effect: 'y' } }))).toEqual([undefined, 'Pause now', 'Stop and roll back', 'Cancel run'])
   })
   it('goes on with the hosts that are left', () => {
     const { next } = actionsOf(run('paused', [{ attempt: 2, hosts: hosts('succeeded', 'succeeded', 'pending') }], accepts(['resume', []])), commands())
-    expect(next?.word).toBe('Continue')
-    expect(next?.ask.effect).toBe('It goes on with web-3. Where it is done, nothing runs again.')
+    expect(next?.word).toBe('Resume')
+    expect(next?.ask.effect).toBe('The run continues on web-3. Hosts that have finished are not run again.')
   })
 })
 
 it('offers a rollback in place of a cancellation, for afterwards it is too late', () => {
   const asked = commands()
   const cancel = actionsOf(run('executing', [{ state: 'succeeded', started_at: 'x', rollback: {} }, { state: 'running' }]), asked).rest.at(-1)
-  expect(cancel?.ask.choices?.map((c) => c.verb)).toEqual(['Cancel the run', 'Stop and roll back'])
+  expect(cancel?.ask.choices?.map((c) => c.verb)).toEqual(['Cancel run', 'Stop and roll back'])
   void cancel?.ask.run('why', 'rollback')
   expect(asked.rollBack).toHaveBeenCalledWith(7, 'why')
   expect(asked.cancel).not.toHaveBeenCalled()
@@ -46,17 +46,17 @@ describe('a paused run', () => {
   const undone = [{ state: 'rolled_back' }, { state: 'rolled_back', reason: 'worker_lost' }, {}]
   it('whose steps were undone offers first to run them again, and says what each choice does', () => {
     const session = run('paused', undone, { reason: 'worker_lost', ...accepts(['retry', [1, 2]], ['resume', [1, 2]], ['cancel', []]) })
-    expect(words(session)).toEqual(['Retry steps 1, 2', 'Skip steps 1, 2', 'Cancel'])
-    expect(actionsOf(session, commands()).next?.ask.effect).toBe('What retry does. Where a gate stands, it asks again.')
+    expect(words(session)).toEqual(['Retry steps 1, 2', 'Skip steps 1, 2', 'Cancel run'])
+    expect(actionsOf(session, commands()).next?.ask.effect).toBe('What retry does. Steps that require approval must be approved again.')
   })
   it('whose rollback failed offers that again first', () => {
     const session = run('paused', undone, { reason: 'rollback_failed', ...accepts(['rollback', [1]], ['retry', [2]], ['resume', [2]], ['cancel', []]) })
-    expect(words(session)).toEqual(['Roll back again', 'Retry step 2', 'Skip step 2', 'Cancel'])
+    expect(words(session)).toEqual(['Retry rollback', 'Retry step 2', 'Skip step 2', 'Cancel run'])
   })
   it('that a person paused is resumed, also after steps that it went on without', () => {
-    expect(words(run('paused', undone, accepts(['resume', [1, 2]], ['retry', [1, 2]])))).toEqual(['Resume', 'Retry steps 1, 2', 'Cancel'])
+    expect(words(run('paused', undone, accepts(['resume', [1, 2]], ['retry', [1, 2]])))).toEqual(['Resume', 'Retry steps 1, 2', 'Cancel run'])
   })
   it('asks for its answer first', () => {
-    expect(words(run('paused', [{ state: 'failed' }, { ask: {} }], { current_step: 2, ...accepts(['retry', [1]], ['cancel', []]) }))).toEqual([undefined, 'Retry step 1', 'Cancel'])
+    expect(words(run('paused', [{ state: 'failed' }, { ask: {} }], { current_step: 2, ...accepts(['retry', [1]], ['cancel', []]) }))).toEqual([undefined, 'Retry step 1', 'Cancel run'])
   })
 })

@@ -32,17 +32,17 @@ export function actionsOf(session: Session, run: Commands): RunActions {
   const isRollout = hosts.length > 1
   const undo = ran && session.state !== 'rollback' ? [rollBack(id, run, undefined, isRollout && session.state === 'executing')] : []
   const cancel: RunAction = {
-    word: 'Cancel',
+    word: 'Cancel run',
     ask: {
       title: 'Cancel the run?',
-      effect: 'The running step is stopped on its worker. Work that it began elsewhere is asked to stop, and may go on.',
-      verb: 'Cancel the run',
+      effect: 'The running step is stopped on its worker. Cavra also tries to stop work it started on other machines, but that may continue.',
+      verb: 'Cancel run',
       danger: true,
       // Afterwards it is too late: what has ended never changes.
       ...(undo.length > 0 && {
         choices: [
-          { value: 'cancel', verb: 'Cancel the run', effect: 'Nothing is rolled back, now or later.' },
-          { value: 'rollback', verb: 'Stop and roll back', effect: 'What ran is taken back, the last step first. Then the run ends as rolled back.' },
+          { value: 'cancel', verb: 'Cancel run', effect: 'Nothing is rolled back, and you cannot roll back later.' },
+          { value: 'rollback', verb: 'Stop and roll back', effect: 'Steps that ran are rolled back in reverse order, then the run fails.' },
         ],
       }),
       run: (reason, choice) => (choice === 'rollback' ? run.rollBack(id, reason) : run.cancel(id, reason)),
@@ -61,7 +61,7 @@ export function actionsOf(session: Session, run: Commands): RunActions {
 }
 
 /** What the run accepts beside its end. A host of the last release does not say it, and refuses what does not fit. */
-const directivesOf = (session: Session): Directive[] => (session.directives ?? [{ directive: 'resume', effect: 'go on', steps: [] }]).filter((d) => d.directive !== 'cancel')
+const directivesOf = (session: Session): Directive[] => (session.directives ?? [{ directive: 'resume', effect: 'continue the run', steps: [] }]).filter((d) => d.directive !== 'cancel')
 
 function directed(session: Session, run: Commands, told: Directive, hosts: readonly RunHost[]): RunAction {
   if (told.directive === 'rollback') return rollBack(session.session_id, run, session.reason === 'rollback_failed' ? told.steps[0] : undefined, false)
@@ -73,7 +73,7 @@ const pause = ({ session_id: id, state }: Session, run: Commands): RunAction => 
   word: 'Pause',
   ask: {
     title: 'Pause the run?',
-    effect: state === 'executing' ? 'The running step ends first; the next one does not start until somebody resumes.' : 'Nothing starts until somebody resumes.',
+    effect: state === 'executing' ? 'The current step finishes first. The next step does not start until someone resumes the run.' : 'No steps start until someone resumes the run.',
     verb: 'Pause',
     run: (reason) => run.pause(id, reason),
   },
@@ -83,24 +83,24 @@ const pause = ({ session_id: id, state }: Session, run: Commands): RunAction => 
 function pauseRollout(id: number, run: Commands, hosts: readonly RunHost[]): RunAction {
   const running = hosts.filter((h) => h.group === 'running')
   const rest = hosts.filter((h) => h.group === 'open')
-  const ends = running.length > 0 ? `${hostNames(running)} ${running.length > 1 ? 'finish' : 'finishes'}. ` : ''
+  const ends = running.length > 0 ? `${hostNames(running)} will finish first. ` : ''
   return {
-    word: 'Stop after this host',
+    word: 'Pause after this host',
     ask: {
-      title: 'Stop after the running hosts?',
-      effect: `${ends}${rest.length > 0 ? `${hostNames(rest)} will not begin` : 'The run pauses then'} until somebody continues.`,
-      verb: 'Stop after this host',
+      title: 'Pause after the current hosts?',
+      effect: `${ends}${rest.length > 0 ? `${hostNames(rest)} will not start` : 'Nothing else starts'} until someone resumes the run.`,
+      verb: 'Pause after this host',
       run: (reason) => run.pause(id, reason, 'host'),
     },
   }
 }
 
 const stopNow = (id: number, run: Commands): RunAction => ({
-  word: 'Stop now',
+  word: 'Pause now',
   ask: {
-    title: 'End the running command?',
-    effect: 'It is ended where it runs, and nothing further begins. Nothing is rolled back. Who continues the run lets that command run again.',
-    verb: 'Stop now',
+    title: 'Stop the running command and pause?',
+    effect: 'The command is stopped, and no further steps start. Nothing is rolled back. When the run is resumed, the command runs again.',
+    verb: 'Pause now',
     danger: true,
     run: (reason) => run.pause(id, reason, 'now'),
   },
@@ -112,18 +112,18 @@ function resume(id: number, run: Commands, told: Directive, hosts: readonly RunH
   const isPartly = left.length > 0 && left.length < hosts.length
   const go = (reason: string) => run.direct(id, 'resume', reason)
   return isPartly
-    ? { word: 'Continue', ask: { title: 'Continue with the hosts that are left?', effect: `It goes on with ${hostNames(left)}. Where it is done, nothing runs again.`, verb: 'Continue', run: go } }
-    : { word: 'Resume', ask: { title: 'Go on with the run?', effect: `${sentence(told.effect)}. Gates on the way still ask.`, verb: 'Resume', run: go } }
+    ? { word: 'Resume', ask: { title: 'Resume on the remaining hosts?', effect: `The run continues on ${hostNames(left)}. Hosts that have finished are not run again.`, verb: 'Resume', run: go } }
+    : { word: 'Resume', ask: { title: 'Resume the run?', effect: `${sentence(told.effect)}. Later steps may still require approval.`, verb: 'Resume', run: go } }
 }
 
 const rollBack = (id: number, run: Commands, stuck: number | undefined, isRollout: boolean): RunAction => ({
-  word: stuck ? 'Roll back again' : isRollout ? 'Stop and roll back' : 'Roll back',
+  word: stuck ? 'Retry rollback' : isRollout ? 'Stop and roll back' : 'Roll back',
   ask: {
     ...(stuck
-      ? { title: `Try the rollback of step ${stuck} again?`, effect: 'Then the steps before it are rolled back. The run fails afterwards, as rolled back.' }
+      ? { title: `Retry the rollback of step ${stuck}?`, effect: 'The earlier steps are rolled back next. The run is then marked as failed.' }
       : {
-          title: 'Roll back what ran?',
-          effect: 'A running step is stopped. Then all steps that ran are taken back, the last one first. The run fails afterwards, as rolled back.',
+          title: 'Roll back the run?',
+          effect: 'Any running step is stopped, and all steps that ran are rolled back in reverse order. The run is then marked as failed.',
         }),
     verb: 'Roll back',
     danger: true,
@@ -140,19 +140,19 @@ function retry(session: Session, run: Commands, { effect, steps }: Directive): R
   const go = (reason: string) => run.direct(session.session_id, 'retry', reason)
   if (step?.reason === 'rejected')
     return {
-      word: 'Ask again',
-      ask: { title: `Ask again for step ${step.step_number}?`, effect: 'The approvers get a new request for the same step. Say what has changed.', verb: 'Ask again', run: go },
+      word: 'Request approval again',
+      ask: { title: `Request approval for step ${step.step_number} again?`, effect: 'The approvers get a new request for the same step. In your reason, explain what has changed.', verb: 'Request approval', run: go },
     }
-  const caution = step?.state === 'failed' && step.outcome === 'unknown' ? 'It may also still run elsewhere: make sure that a second run does no harm.' : 'Where a gate stands, it asks again.'
-  return { word: `Retry ${stepsWord(steps)}`, ask: { title: `Run ${stepsText(steps)} again?`, effect: `${sentence(effect)}. ${caution}`, verb: steps.length > 1 ? 'Retry the steps' : 'Retry the step', run: go } }
+  const caution = step?.state === 'failed' && step.outcome === 'unknown' ? 'The previous attempt may still be running. Make sure the step is safe to run twice.' : 'Steps that require approval must be approved again.'
+  return { word: `Retry ${stepsWord(steps)}`, ask: { title: `Retry ${stepsText(steps)}?`, effect: `${sentence(effect)}. ${caution}`, verb: steps.length > 1 ? 'Retry steps' : 'Retry step', run: go } }
 }
 
 const skip = (id: number, run: Commands, { effect, steps }: Directive): RunAction => ({
   word: `Skip ${stepsWord(steps)}`,
   ask: {
-    title: `Go on without ${stepsText(steps)}?`,
-    effect: `${sentence(effect)}. Gates on the way still ask.`,
-    verb: steps.length > 1 ? 'Skip the steps' : 'Skip the step',
+    title: `Skip ${stepsText(steps)} and resume?`,
+    effect: `${sentence(effect)}. Later steps may still require approval.`,
+    verb: steps.length > 1 ? 'Skip steps' : 'Skip step',
     run: (reason) => run.direct(id, 'resume', reason),
   },
 })

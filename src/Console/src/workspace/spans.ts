@@ -15,11 +15,11 @@ export interface TimeSpan {
 }
 
 const opening: Record<string, { track: Track; name: string }> = {
-  'session.created': { track: 'queue', name: 'Waited for a worker' },
-  'session.queued': { track: 'queue', name: 'Waited for a worker' },
-  'approval.requested': { track: 'wait', name: 'Waited for approval' },
-  'execution.step.started': { track: 'run', name: 'Ran' },
-  'execution.rollback.started': { track: 'rollback', name: 'Rolled back' },
+  'session.created': { track: 'queue', name: 'Queued' },
+  'session.queued': { track: 'queue', name: 'Queued' },
+  'approval.requested': { track: 'wait', name: 'Waiting for approval' },
+  'execution.step.started': { track: 'run', name: 'Running' },
+  'execution.rollback.started': { track: 'rollback', name: 'Rolling back' },
   'session.paused': { track: 'pause', name: 'Paused' },
 }
 

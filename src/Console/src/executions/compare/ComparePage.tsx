@@ -40,8 +40,8 @@ export function ComparePage() {
         <Run which="b" id={b} run={other.data} like={one.data} />
       </div>
       {a === undefined || b === undefined ? (
-        <Empty icon="sessions" title="Choose two runs">
-          <p>A run’s page has the button “Compare”, which proposes the last run of its runbook that ended well.</p>
+        <Empty icon="sessions" title="Select two runs">
+          <p>You can also select Compare on a run’s page to compare it with the runbook’s last completed run.</p>
         </Empty>
       ) : (
         one.data?.session_id === a && other.data?.session_id === b && <Differences key={`${a}-${b}`} a={one.data} b={other.data} />
@@ -63,7 +63,7 @@ function Run({ which, id, run, like }: { which: 'a' | 'b'; id: number | undefine
         value={id ?? ''}
         onChange={(e) => void navigate({ search: (s) => ({ ...s, [which]: Number(e.target.value) || undefined }), replace: true })}
       >
-        {id === undefined && <option value="">Choose a run</option>}
+        {id === undefined && <option value="">Select a run</option>}
         {id !== undefined && !others.some((s) => s.session_id === id) && <option value={id}>#{id}</option>}
         {others.map((s) => (
           <option key={s.session_id} value={s.session_id}>
@@ -100,13 +100,13 @@ function Differences({ a, b }: { a: Session; b: Session }) {
         {changed.length > 0 && <Steps steps={changed} a={a} b={b} />}
         {same.length > 0 && (
           <details className="inside">
-            <summary className="muted">{count(same.length, 'equal step')}</summary>
+            <summary className="muted">{count(same.length, 'identical step')}</summary>
             <Steps steps={same} a={a} b={b} />
           </details>
         )}
       </section>
       <Outputs a={a} b={b} />
-      <Pairs title="About the runs" pairs={factsOf(a, b)} a={a} b={b} />
+      <Pairs title="Run details" pairs={factsOf(a, b)} a={a} b={b} />
     </>
   )
 }
@@ -151,7 +151,7 @@ function Pairs({ title, pairs, a, b }: { title: string; pairs: Pair[]; a: Sessio
       {different.length > 0 && table(different)}
       {equal.length > 0 && (
         <details className="inside">
-          <summary className="muted">{count(equal.length, 'equal value')}</summary>
+          <summary className="muted">{count(equal.length, 'identical value')}</summary>
           {table(equal)}
         </details>
       )}
@@ -194,11 +194,11 @@ function Source({ a, b }: { a: Session; b: Session }) {
     <section className="panel" aria-label="Runbook">
       <header>
         <h2>
-          Runbook, version {a.runbook_version} and {b.runbook_version}
+          Runbook changes from version {a.runbook_version} to {b.runbook_version}
         </h2>
       </header>
       {before && after ? (
-        <Lines before={before.source} after={after.source} label="Difference of the runbook" />
+        <Lines before={before.source} after={after.source} label="Runbook changes" />
       ) : (
         <p className="inside muted">Loading…</p>
       )}
@@ -226,14 +226,14 @@ function Outputs({ a, b }: { a: Session; b: Session }) {
         <section key={output.number} aria-label={`Output of step ${output.number}`}>
           <h3>
             {output.number}. <UserText>{output.name}</UserText>
-            {output.cut && <span className="muted small"> compared up to {mostOutput / 1024} KiB; the rest is on the runs’ pages</span>}
+            {output.cut && <span className="muted small"> only the first {mostOutput / 1024} KiB was compared; open the runs for the rest</span>}
           </h3>
-          <Lines before={output.a} after={output.b} label={`Difference of the output of step ${output.number}`} />
+          <Lines before={output.a} after={output.b} label={`Output differences in step ${output.number}`} />
         </section>
       ))}
       {read.data && (
         <p className="inside muted">
-          {equal > 0 ? `${count(equal, 'step')} printed the same.` : different.length === 0 && 'Neither printed anything.'}
+          {equal > 0 ? `${count(equal, 'step')} had identical output.` : different.length === 0 && 'Neither run produced output.'}
           {Math.max(a.steps.length, b.steps.length) > mostSteps && ` Only the first ${mostSteps} steps are compared.`}
         </p>
       )}

@@ -19,5 +19,5 @@ it('takes steps for different by their end or a duration worth a look', () => {
   const others = [step({ execution_ms: 2400 }), step({ execution_ms: 9000 }), step({ exit_code: 1 })]
   expect(different([step(), step(), step()], others)).toEqual([false, true, true])
   expect(different([step()], [])).toEqual([true])
-  expect(stepText(step({ state: 'failed', exit_code: 3 }))).toBe('failed, exit 3, 2.0 s')
+  expect(stepText(step({ state: 'failed', exit_code: 3 }))).toBe('failed, exit 3, 2.0s')
 })

@@ -1,5 +1,5 @@
 import type { Session, Step } from '../../api/shapes'
-import { plain } from '../../design/states'
+import { lookOf, plain, sessionLooks, stepLook } from '../../design/states'
 import { duration } from '../../design/text'
 import { inputsOf } from '../../workspace/GivenInputs'
 
@@ -18,7 +18,7 @@ export const split = (pairs: readonly Pair[]) => ({ different: pairs.filter((p) 
 export function factsOf(a: Session, b: Session): Pair[] {
   const pair = (name: string, of: (run: Session) => string | null | undefined): Pair => ({ name, a: of(a) ?? '', b: of(b) ?? '' })
   return [
-    pair('State', (s) => plain(s.state)),
+    pair('State', (s) => lookOf(sessionLooks, s.state).word),
     pair('Reason', (s) => s.reason && plain(s.reason)),
     pair('Runbook', (s) => `${s.runbook_id} v${s.runbook_version}`),
     pair('Profile', (s) => s.environment_profile),
@@ -53,7 +53,7 @@ const isSlower = (a: number | null | undefined, b: number | null | undefined) =>
   a != null && b != null && Math.abs(a - b) >= Math.max(1000, Math.max(a, b) / 4)
 
 export function stepText(step: Step | undefined): string {
-  if (!step) return 'no such step'
+  if (!step) return 'not in this run'
   const took = step.execution_ms != null && duration(step.execution_ms)
-  return [plain(step.state), step.exit_code && `exit ${step.exit_code}`, took].filter(Boolean).join(', ')
+  return [stepLook(step).word.toLowerCase(), step.exit_code && `exit ${step.exit_code}`, took].filter(Boolean).join(', ')
 }

@@ -1,15 +1,16 @@
 runbook_id: rb-new
-title: What it is for
+title: Describe what this runbook does
 owner: sre
 environments: [dev, staging, prod]
 inputs:
-  - {name: path, required: true, pattern: "/[A-Za-z0-9/_-]+", description: Folder that it works on}
+  - {name: path, required: true, pattern: "/[A-Za-z0-9/_-]+", description: Directory to work on}
+# You set confidence_score yourself (0 to 1). In dev and staging, 0.95 or higher can approve a step automatically.
 prechecks:
-  - {name: Look first, command: [/usr/bin/df, -h, "{{inputs.path}}"], idempotent: true, confidence_score: 0.99}
+  - {name: Check disk usage, command: [/usr/bin/df, -h, "{{inputs.path}}"], idempotent: true, confidence_score: 0.99}
 steps:
-  - name: Change something
+  - name: Make the change
     command: [/bin/echo, "changed {{inputs.path}}"]
     blast_radius: low
-    rollback: {command: [/bin/echo, "taken back"], conditions: [failure, manual]}
+    rollback: {command: [/bin/echo, "rolled back"], conditions: [failure, manual]}
 postchecks:
-  - {name: Look again, command: [/usr/bin/df, -h, "{{inputs.path}}"], idempotent: true, confidence_score: 0.99}
+  - {name: Verify disk usage, command: [/usr/bin/df, -h, "{{inputs.path}}"], idempotent: true, confidence_score: 0.99}

@@ -1,7 +1,8 @@
 runbook_id: rb-new-decision
-title: Measure, and act only if needed
+title: Delete old files if there are any
 owner: sre
 environments: [dev, staging, prod]
+# You set confidence_score yourself (0 to 1). In dev and staging, 0.95 or higher can approve a step automatically.
 prechecks:
   - name: Count old files
     id: count
@@ -11,10 +12,10 @@ prechecks:
     idempotent: true
     confidence_score: 0.99
 steps:
-  # What a person has to decide; it does not run when nothing was found.
-  - name: Remove them
+  # Requires approval. Skipped when no old files were found.
+  - name: Delete old files
     when: int(steps.count.files) > 0
-    command: [/bin/echo, "would remove {{steps.count.files}} files"]
+    command: [/bin/echo, "would delete {{steps.count.files}} files"]
     blast_radius: medium
     critical: true
     approval: {quorum: 1 of approver}

@@ -1,18 +1,19 @@
 runbook_id: rb-new-restart
-title: Restart a service, host by host
+title: Rolling restart of a service
 owner: sre
 environments: [dev, staging, prod]
 inputs:
-  - {name: hosts, type: hosts, default: role=web, description: "Names (web-1, web-2) or labels (role=web)"}
+  - {name: hosts, type: hosts, default: role=web, description: "Host names (web-1, web-2) or labels (role=web)"}
   - {name: service, default: web, pattern: "[A-Za-z0-9][A-Za-z0-9@._-]*", description: Name of the service}
 hosts: "{{inputs.hosts}}"
-# The first host alone, then two at a time; the first failure stops the others.
+# Restart one canary host first, then two hosts at a time. Stop after the first failure.
 rollout: {canary: 1, at_once: 2, stop_after: 1}
 steps:
-  - name: Restart
+  - name: Restart the service
     command: [service, "{{inputs.service}}", restart]
     blast_radius: medium
     timeout: 2m
     rollback: {command: [service, "{{inputs.service}}", start], conditions: [failure, manual]}
+# You set confidence_score yourself (0 to 1). In dev and staging, 0.95 or higher can approve a step automatically.
 postchecks:
-  - {name: Check that it runs, command: [service, "{{inputs.service}}", status], idempotent: true, confidence_score: 0.99}
+  - {name: Check the service status, command: [service, "{{inputs.service}}", status], idempotent: true, confidence_score: 0.99}

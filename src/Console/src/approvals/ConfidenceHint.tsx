@@ -1,0 +1,14 @@
+import type { Rule } from '../api/request'
+
+const confidenceRules = ['auto.confidence', 'gate.below-confidence']
+
+/** Explains `confidence_score` next to the policy rules that mention it, so that nobody mistakes it for a measurement. */
+export function ConfidenceHint({ rules, className = '' }: { rules: readonly Rule[]; className?: string }): React.ReactNode {
+  if (!rules.some((rule) => confidenceRules.includes(rule.id))) return null
+  return (
+    <p className={`muted small ${className}`}>
+      <code>confidence_score</code> is a number from 0 to 1 that the runbook’s author sets for each step (default: 0). Cavra does not calculate it. In
+      dev and staging, a score at or above the step’s threshold (default: 0.95) can approve the step automatically.
+    </p>
+  )
+}
