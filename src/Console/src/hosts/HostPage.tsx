@@ -97,7 +97,7 @@ function Facts({ host }: { host: Host }) {
       )}
       <dt>SSH key</dt>
       {host.certificate ? (
-        <dd>one certificate per step{host.login_from && `, valid from ${host.login_from}`}</dd>
+        <dd>one certificate per step{host.login_from && `, accepted only from ${host.login_from}`}</dd>
       ) : (
         <dd className={host.key_credential ? 'mono' : 'muted'}>{host.key_credential ?? 'none (steps cannot log in)'}</dd>
       )}
