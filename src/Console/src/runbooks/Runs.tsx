@@ -162,7 +162,7 @@ const columns: Column<StepNumbers>[] = [
           <UserText>{s.name}</UserText>
         </bdi>{' '}
         {varies(s) && (
-          <Chip tone="wait" title="The p95 duration is more than three times the median">
+          <Chip tone="wait" title="The p95 duration is at least three times the median">
             duration varies
           </Chip>
         )}
