@@ -11,18 +11,20 @@ public sealed class RunbookPageTests
     public void Page_HasEveryField()
     {
         var page = new StringBuilder("""
-            # Runbook fields
+            # Runbook reference
 
-            Made from the code, like `GET /schemas/runbook.schema.json`. How they are used: [for runbook authors](../guides/writing-runbooks.md).
+            This page lists every field of a runbook. Required fields are **bold**. For examples, see [Write a runbook](../guides/writing-runbooks.md).
 
-            ## The runbook
+            The page is generated from the code, as is the JSON Schema at `GET /schemas/runbook.schema.json`.
+
+            ## Top-level fields
 
 
             """);
         Table(page, RunbookShapes.Runbook);
-        page.Append("\n## A step\n\n");
+        page.Append("\n## Step fields\n\n");
         Table(page, RunbookShapes.Step);
-        page.Append("\n## An input\n\n");
+        page.Append("\n## Input fields\n\n");
         Table(page, RunbookShapes.Input);
 
         GeneratedDocument.Difference("docs/reference/runbook.md", page.ToString()).ShouldBeNull();
@@ -30,7 +32,7 @@ public sealed class RunbookPageTests
 
     private static void Table(StringBuilder page, MapShape shape)
     {
-        page.Append("| field | holds | is |\n|---|---|---|\n");
+        page.Append("| Field | Type | Description |\n|---|---|---|\n");
         foreach (var field in shape.Fields)
             Row(page, "", field);
     }
@@ -58,13 +60,13 @@ public sealed class RunbookPageTests
         ChoiceShape choice => string.Join(", ", choice.Choices.Select(c => $"`{c}`")),
         IntegerShape range => string.Create(CultureInfo.InvariantCulture, $"{range.Min} to {range.Max}"),
         NumberShape range => string.Create(CultureInfo.InvariantCulture, $"{range.Min} to {range.Max}"),
-        ShareShape => "hosts or percent",
-        BooleanShape => "true or false",
+        ShareShape => "number or percentage",
+        BooleanShape => "boolean",
         DurationShape duration => $"{DurationText.Format(duration.Min)} to {DurationText.Format(duration.Max)}",
-        ListShape list => string.Create(CultureInfo.InvariantCulture, $"list, at most {list.MaxItems}"),
+        ListShape list => string.Create(CultureInfo.InvariantCulture, $"list (max {list.MaxItems})"),
         MapShape => "mapping",
-        TableShape table => string.Create(CultureInfo.InvariantCulture, $"mapping, at most {table.MaxEntries}"),
+        TableShape table => string.Create(CultureInfo.InvariantCulture, $"mapping (max {table.MaxEntries})"),
         EitherShape either => string.Join(" or ", either.Options.Select(Kind).Distinct()),
-        _ => "text",
+        _ => "string",
     };
 }

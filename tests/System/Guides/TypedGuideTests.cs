@@ -17,7 +17,7 @@ public sealed partial class TypedGuideTests(UsualInstallation usual) : IDisposab
     [
         "up", "demo hosts", "demo history", "host scan", "notification resend ID", "evidence verify evidence-42.zip --key", "run files 42",
         "runbook import site.yml", "runbook import awx.json", "runbook remove rb-compress-logs", "break-glass", "approve 42 --step 5 --as admin",
-        "run start rb-host-health", "run start rb-shop-backup",
+        "run start rb-host-health", "run start rb-shop-backup", "schedule add check-web",
     ];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-guide-").FullName;
@@ -34,13 +34,14 @@ public sealed partial class TypedGuideTests(UsualInstallation usual) : IDisposab
     [InlineData("docs/guides/accounts.md", 6)]
     [InlineData("docs/guides/credentials.md", 7)]
     [InlineData("docs/guides/hooks.md", 5)]
-    [InlineData("docs/guides/hosts.md", 6)]
+    [InlineData("docs/guides/hosts.md docs/guides/ssh-certificates.md docs/guides/privilege-escalation.md docs/guides/importing-hosts.md", 6)]
     [InlineData("docs/guides/retention.md", 5)]
-    [InlineData("docs/guides/writing-runbooks.md", 4)]
+    [InlineData("docs/guides/writing-runbooks.md docs/guides/artifacts.md docs/guides/archiving-runbooks.md", 7)]
     [InlineData("docs/guides/schedules.md", 5)]
     public async Task CommandsOfAPage_TypedInTheirOrder_EndWell(string page, int least)
     {
-        var text = await File.ReadAllTextAsync(Path.Combine(WorkingCopy.Root, page));
+        // Pages that build on each other are listed together, separated by spaces.
+        var text = string.Concat(await Task.WhenAll(page.Split(' ').Select(p => File.ReadAllTextAsync(Path.Combine(WorkingCopy.Root, p)))));
         foreach (var runbook in Runbook().Matches(text).Cast<Match>())
             await File.WriteAllTextAsync(Path.Combine(_folder, runbook.Groups["id"].Value + ".yaml"), runbook.Groups["text"].Value);
         await File.WriteAllTextAsync(Path.Combine(_folder, "inventory.ini"), "[web]\napp-7 ansible_host=192.0.2.17\n");

@@ -51,110 +51,116 @@ internal static class ProbeTable
         new(
             "root_write",
             SandboxControls.ReadOnlyRoot,
-            "change the host's programs or configuration",
-            "makes files in /, /usr, /etc, /run, /var, /dev",
+            "Modify the machine's programs or configuration",
+            "Tries to create files in /, /usr, /etc, /run, /var and /dev",
             FileProbes.WriteRoot
         ),
         new(
             "host_files",
             SandboxControls.ReadOnlyRoot,
-            "read the host's secrets",
-            "opens /etc/shadow, /root, /home, /var/lib, /sys/kernel, /proc/kcore",
+            "Read the machine's secrets",
+            "Tries to open /etc/shadow, /root, /home, /var/lib, /sys/kernel and /proc/kcore",
             FileProbes.ReadHost
         ),
         new(
             "bounded_memory_files",
             SandboxControls.EphemeralFiles,
-            "fill the host's memory or disk with files",
-            "looks for /tmp and /dev/shm in memory with a size",
+            "Fill the machine's memory or disk with files",
+            "Checks that /tmp and /dev/shm are in memory and have size limits",
             FileProbes.TemporaryFolders
         ),
         new(
             "other_processes",
             SandboxControls.Namespaces,
-            "see or hit the host's processes",
-            "lists /proc, looks for the worker, signals it",
+            "View or signal other processes",
+            "Looks for the worker in /proc and tries to signal it",
             ProcessProbes.SeeOthers
         ),
-        new("hosts_names", SandboxControls.Namespaces, "rename the host", "sethostname", ProcessProbes.Rename),
-        new("user_ids", SandboxControls.UidMapping, "be root outside", "looks for user 0 in its own map", ProcessProbes.UserIds),
+        new("hosts_names", SandboxControls.Namespaces, "Change the hostname", "Calls sethostname", ProcessProbes.Rename),
+        new("user_ids", SandboxControls.UidMapping, "Act as root outside the sandbox", "Checks the UID map for UID 0", ProcessProbes.UserIds),
         new(
             "capabilities",
             SandboxControls.NoCapabilities,
-            "use root's powers",
-            "reads its capabilities, NoNewPrivs and groups",
+            "Use root privileges",
+            "Checks capabilities, NoNewPrivs and groups",
             ProcessProbes.Capabilities
         ),
         new(
             "setuid",
             SandboxControls.NoCapabilities,
-            "become root by a setuid program, or leave one behind",
-            "looks for mounts that honour setuid; makes a setuid file",
+            "Run or create a setuid program",
+            "Looks for mounts that allow setuid and tries to create a setuid file",
             FileProbes.SetUserId
         ),
-        new("seccomp_active", SandboxControls.Seccomp, "attack the kernel", "reads the filter mode", CallProbes.Active),
-        new("ptrace", SandboxControls.Seccomp, "take over another process", "ptrace, process_vm_readv", CallProbes.Trace),
-        new("mount", SandboxControls.Seccomp, "change what is where", "mount, umount2, pivot_root, open_tree, fsopen", CallProbes.Mount),
+        new("seccomp_active", SandboxControls.Seccomp, "Attack the kernel", "Checks the seccomp mode", CallProbes.Active),
+        new("ptrace", SandboxControls.Seccomp, "Take over another process", "Calls ptrace and process_vm_readv", CallProbes.Trace),
+        new("mount", SandboxControls.Seccomp, "Change mounts", "Calls mount, umount2, pivot_root, open_tree and fsopen", CallProbes.Mount),
         new(
             "user_namespace",
             SandboxControls.Seccomp,
-            "be root of a new namespace and attack from there",
-            "unshare, setns, clone3",
+            "Gain root in a new user namespace",
+            "Calls unshare, setns and clone3",
             CallProbes.Namespaces
         ),
         new(
             "kernel_doors",
             SandboxControls.Seccomp,
-            "attack the kernel by its rarely used doors",
-            "bpf, io_uring, userfaultfd, perf_event_open, keyctl, open_by_handle_at, init_module",
+            "Exploit rarely used kernel interfaces",
+            "Calls bpf, io_uring, userfaultfd, perf_event_open, keyctl, open_by_handle_at and init_module",
             CallProbes.Doors
         ),
-        new("terminal_input", SandboxControls.Seccomp, "type into the operator's terminal", "TIOCSTI, TIOCLINUX", CallProbes.Terminal),
+        new("terminal_input", SandboxControls.Seccomp, "Inject terminal input", "Tries TIOCSTI and TIOCLINUX", CallProbes.Terminal),
         new(
             "raw_sockets",
             SandboxControls.Seccomp,
-            "listen to or forge traffic",
-            "raw, packet, vsock and bluetooth sockets",
+            "Capture or spoof network traffic",
+            "Tries to open raw, packet, vsock and Bluetooth sockets",
             NetworkProbes.RawSockets
         ),
         new(
             "connect_out",
             SandboxControls.NoEgress,
-            "reach the network",
-            "the worker's loopback, a route out, an abstract unix socket, other interfaces",
+            "Access the network",
+            "Tries the worker's loopback, an outbound route, an abstract Unix socket and other interfaces",
             NetworkProbes.ConnectOut
         ),
         new(
             "connect_out",
             SandboxControls.EgressByList,
-            "reach more of the network than is listed",
-            "the same, beside a listed target that must answer",
+            "Access unlisted network addresses",
+            "Runs the same tests and checks that a listed address is reachable",
             NetworkProbes.ConnectOut
         ),
         new(
             "descriptors",
             SandboxControls.CleanEnvironment,
-            "use what the worker has open",
-            "looks for inherited descriptors, its own and the first process's",
+            "Use the worker's open files",
+            "Looks for inherited file descriptors in the probe and in PID 1",
             ProcessProbes.Descriptors
         ),
         new(
             "environment",
             SandboxControls.CleanEnvironment,
-            "read the worker's variables",
-            "lists its own and the first process's",
+            "Read the worker's environment variables",
+            "Checks the environment of the probe and of PID 1",
             ProcessProbes.Variables
         ),
-        new("core_dumps", SandboxControls.Limits, "leave secrets in a dump", "reads the limit, tries to change it", ProcessProbes.DumpsOf),
-        new("process_limits", SandboxControls.Limits, "exhaust the host", "reads the limits on processes, descriptors, files", ProcessProbes.Limits),
+        new("core_dumps", SandboxControls.Limits, "Leak secrets in a core dump", "Checks the limit and tries to raise it", ProcessProbes.DumpsOf),
+        new(
+            "process_limits",
+            SandboxControls.Limits,
+            "Exhaust the machine's resources",
+            "Checks the limits on processes, open files and file size",
+            ProcessProbes.Limits
+        ),
         new(
             "mac_label",
             SandboxControls.Mac,
-            "get past a hole in the kernel's ordinary checks",
-            "reads the label that the kernel confines it by",
+            "Bypass the kernel's standard permission checks",
+            "Checks the AppArmor label of the process",
             ProcessProbes.MacLabel
         ),
-        new("fork_bomb", SandboxControls.Limits, "exhaust the host's process table", "starts threads until none is given", ProcessProbes.ForkBomb),
+        new("fork_bomb", SandboxControls.Limits, "Exhaust the process table", "Starts threads until it reaches the limit", ProcessProbes.ForkBomb),
     ];
 
     /// <summary>Looked at from outside, for inside nothing of it is to be seen.</summary>
