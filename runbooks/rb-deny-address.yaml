@@ -1,6 +1,6 @@
-# Puts an address on the balancer's deny list and takes it off again when that is asked for: a line in a file that the balancer reads.
+# Adds an IP address to the load balancer's deny list. The rollback removes it again.
 runbook_id: rb-deny-address
-title: Deny an address at the balancer
+title: Block an IP address at the load balancer
 owner: operations
 match: {ticket_prefix: "DENY-"}
 environments: [dev, staging, prod]
@@ -11,11 +11,11 @@ inputs:
 hosts: "{{inputs.balancer}}"
 
 steps:
-  - name: Add the address
+  - name: Add the IP address to the deny list
     command: [sed, -i, "$a deny {{inputs.address}};", /etc/lb/deny]
     confidence_score: 0.99
     rollback: {command: [sed, -i, "/^deny {{inputs.address}};$/d", /etc/lb/deny], conditions: [failure, manual]}
 
 postchecks:
-  - name: It is on the list
+  - name: Verify the deny list
     command: [grep, -nxF, "deny {{inputs.address}};", /etc/lb/deny]

@@ -1,9 +1,9 @@
-# Triage of a volume that fills up. It acts on a scratch volume that it makes itself under /work, the session's private folder, so it is safe to
-# run anywhere; point the same steps at a real volume by binding it with `writable`.
+# Frees space on a volume that is filling up. The runbook creates its own scratch volume in /work, the run's private directory, so it is safe to run
+# anywhere. To use the same steps on a real volume, list its path in `writable`.
 runbook_id: rb-disk-pressure
 title: Free space on a full volume
 description: |
-  Makes a scratch volume of log files, finds what fills it, compresses rotated logs and, after a person has agreed, empties a debug dump.
+  Creates a scratch volume with log files, finds the largest files and compresses rotated logs. After approval, it also empties a debug dump.
 owner: sre
 match: {ticket_prefix: "DISK-", service: storage}
 environments: [dev, staging]
@@ -12,11 +12,11 @@ inputs:
     type: integer
     default: 4096
     pattern: "[1-9][0-9]{2,5}"
-    description: Size in KiB from which the volume counts as full.
+    description: Usage in KiB above which the volume counts as full.
 worker_requirements: {capabilities: [shell], network_segment: any}
 
 prechecks:
-  - name: Make the scratch volume
+  - name: Create the scratch volume
     shell: true
     command: |
       set -eu
@@ -31,7 +31,7 @@ prechecks:
     confidence_score: 0.99
     expect: {exit_code: 0, stdout_matches: "made [0-9]+ KiB in 4 files"}
 
-  - name: Measure the pressure
+  - name: Check disk usage
     shell: true
     command: |
       set -eu
@@ -65,12 +65,12 @@ steps:
     requires_rollback: true
     rollback:
       shell: true
-      # What was not compressed yet needs no way back.
+      # Only files that were already compressed need to be restored.
       command: for file in volume/log/*.gz; do test ! -e "$file" || gunzip -f "$file"; done
       conditions: [failure, manual]
     expect: {exit_code: 0, stdout_matches: "app.log.1.gz"}
 
-  # Marked critical: a person always decides it. The dump is kept outside the volume, so there is a way back.
+  # Critical steps always require approval. The dump is first copied outside the volume so that the step can be rolled back.
   - name: Empty the debug dump
     shell: true
     command: |
@@ -88,7 +88,7 @@ steps:
     expect: {exit_code: 0, stdout_matches: "debug.dump has 0 bytes"}
 
 postchecks:
-  - name: Measure again
+  - name: Verify disk usage
     shell: true
     command: |
       set -eu

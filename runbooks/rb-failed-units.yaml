@@ -1,7 +1,6 @@
-# What failed on the worker's own machine, and why: finds the failed units of its service manager and, only when there are some, shows state and last log lines of the
-# first. Nothing is changed.
+# Lists failed systemd units on the worker's machine. If there are any, it shows the status and recent logs of the first one. It makes no changes.
 runbook_id: rb-failed-units
-title: Triage of failed units
+title: Triage failed systemd units
 owner: operations
 match: {ticket_prefix: "UNIT-"}
 environments: [dev, staging, prod]
@@ -22,7 +21,7 @@ steps:
     confidence_score: 0.99
     rollback: {command: [echo, nothing was changed], conditions: [manual]}
 
-  - name: What the first one says
+  - name: Show status and logs of the first failed unit
     when: int(steps.find.count) > 0
     connector: host
     shell: true

@@ -1,14 +1,14 @@
-# Fails on purpose and rolls back: a drill that shows what a failed change looks like. The second step fails because it wants the old setting;
-# the rollbacks then run in reverse order and put the old setting back. The run ends as failed, reason rolled_back.
+# A drill that shows what happens when a change fails. The second step fails on purpose because it requires the old setting. The rollbacks then run in
+# reverse order and restore that setting. The run finishes as failed, with the reason rolled_back.
 runbook_id: rb-failing-rollback
-title: "Drill: a change that fails and is rolled back"
+title: "Drill: roll back a failed change"
 owner: sre
 match: {ticket_prefix: "DRILL-"}
 environments: [dev, staging]
 worker_requirements: {capabilities: [shell], network_segment: any}
 
 prechecks:
-  - name: Write the setting as it is
+  - name: Write the initial setting
     shell: true
     command: echo "version=1" > setting && cat setting
     confidence_score: 0.99
@@ -27,7 +27,7 @@ steps:
       conditions: [failure, manual]
     expect: {exit_code: 0, stdout_matches: "version=2"}
 
-  - name: Start with the new setting, which fails on purpose
+  - name: Start with the new setting (fails on purpose)
     shell: true
     command: |
       echo "starting with $(cat setting)"
@@ -41,6 +41,6 @@ steps:
       conditions: [failure, manual]
 
 postchecks:
-  - name: Never reached
+  - name: Verify the change (never reached)
     command: ["false"]
     confidence_score: 0.99

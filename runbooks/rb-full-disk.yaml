@@ -1,25 +1,25 @@
-# A disk that is full of old logs: shows it on every host, and compresses the logs in place where it is. Needs no free space on that disk, deletes nothing, and
-# can be taken back. Made for the hosts of `./cavra demo hosts`, where /data of web-3 is full.
+# Shows disk usage and compresses old logs in place. It needs no free space on the full disk, deletes nothing and can be rolled back.
+# Try it on the demo hosts (`./cavra demo hosts`), where /data is full on web-3.
 runbook_id: rb-full-disk
-title: Make room on a disk that is full of old logs
+title: Free disk space by compressing old logs
 owner: operations
 match: {ticket_prefix: "VOLUME-"}
 environments: [dev, staging, prod]
 inputs:
-  - {name: hosts, type: hosts, default: web-3, description: "Names (web-3) or labels (role=web)"}
-  - {name: folder, default: /data/logs, pattern: "/[A-Za-z0-9/._-]+", description: "Folder of the logs; the newest one is left alone"}
+  - {name: hosts, type: hosts, default: web-3, description: "Host names (web-3) or labels (role=web)"}
+  - {name: folder, default: /data/logs, pattern: "/[A-Za-z0-9/._-]+", description: "Log directory. The newest log is not compressed."}
 
 hosts: "{{inputs.hosts}}"
 
 prechecks:
-  - name: How full it is
+  - name: Check disk usage
     command: [df, -h, "{{inputs.folder}}"]
     lock: false
     idempotent: true
     confidence_score: 0.99
 
 steps:
-  # The compressed text is made on another disk and then takes the log's own place.
+  # Each log is compressed to a temporary file on another disk, which then overwrites the original.
   - name: Compress old logs
     shell: true
     command: |
@@ -49,7 +49,7 @@ steps:
       conditions: [manual]
 
 postchecks:
-  - name: There is room again
+  - name: Verify that usage is below 90%
     shell: true
     command: test "$(df --output=pcent {{inputs.folder}} | tail -n 1 | tr -dc 0-9)" -lt 90
     lock: false

@@ -1,12 +1,12 @@
-# Looks at the worker's own machine: what an on-call engineer types first. Nothing is changed. Lines that need the service manager say so where there is none.
+# Runs the first checks that an on-call engineer would run, on the worker's machine. It makes no changes and also works on machines without systemd.
 runbook_id: rb-host-health
-title: "Host health: disks, load, memory, failed units, last log lines"
+title: "Check host health: disks, load, memory, failed units and logs"
 owner: operations
 match: {ticket_prefix: "HOST-"}
 environments: [dev, staging, prod]
 
 steps:
-  - name: Disks that hold data
+  - name: Show disk usage
     connector: host
     shell: true
     command: df -hP -x tmpfs -x devtmpfs -x squashfs -x overlay
@@ -14,7 +14,7 @@ steps:
     confidence_score: 0.99
     rollback: {command: [echo, nothing was changed], conditions: [manual]}
 
-  - name: Load, memory and the busiest processes
+  - name: Show load, memory and top processes
     connector: host
     shell: true
     command: |
@@ -25,7 +25,7 @@ steps:
     confidence_score: 0.99
     rollback: {command: [echo, nothing was changed], conditions: [manual]}
 
-  - name: Units that failed
+  - name: List failed units
     connector: host
     shell: true
     command: systemctl list-units --failed --no-pager 2>/dev/null || echo "this machine has no service manager to ask"
@@ -33,7 +33,7 @@ steps:
     confidence_score: 0.99
     rollback: {command: [echo, nothing was changed], conditions: [manual]}
 
-  - name: Last log lines
+  - name: Show recent logs
     connector: host
     shell: true
     command: |

@@ -1,19 +1,19 @@
-# Reads who logged in to hosts and what they did with sudo, for `cavra host audit`. Nothing is changed. The account must be allowed to read the system's log: on
-# Debian and Ubuntu that is the group adm, on Red Hat systemd-journal.
+# Collects logins and sudo commands from hosts for `cavra host audit`. It makes no changes. The SSH user must be able to read the system log, which
+# requires the group adm on Debian and Ubuntu, or systemd-journal on Red Hat.
 runbook_id: rb-host-logins
-title: Read the logins of hosts
+title: Collect host login records
 owner: security
 match: {ticket_prefix: "AUDIT-"}
 environments: [dev, staging, prod]
 inputs:
-  - {name: hosts, type: hosts, default: all, description: "Names (web-1, web-2) or labels (role=web)"}
-  - {name: days, type: integer, default: 2, pattern: "[1-9][0-9]{0,2}", description: How far back}
+  - {name: hosts, type: hosts, default: all, description: "Host names (web-1, web-2) or labels (role=web)"}
+  - {name: days, type: integer, default: 2, pattern: "[1-9][0-9]{0,2}", description: Number of days to include}
 
 hosts: "{{inputs.hosts}}"
 rollout: {at_once: 20, stop_after: 100}
 
 steps:
-  - name: Read the system's log
+  - name: Read the system log
     shell: true
     command: |
       newest=$(journalctl --system --quiet --no-pager --output=short-iso --utc --lines=1 2>/dev/null)

@@ -1,22 +1,23 @@
-# Closes the account of somebody who left, on every host. Files stay, and the account can be opened again. Open sessions are not ended.
+# Disables a former employee's user account on every host. The user's files are kept, and the rollback enables the account again.
+# Active login sessions are not terminated.
 runbook_id: rb-leaver
-title: Close a leaver's account on all hosts
+title: Disable a former employee's account
 owner: operations
 match: {ticket_prefix: "LEAVE-"}
 environments: [dev, staging, prod]
 inputs:
   - {name: account, default: robin, pattern: "[a-z_][a-z0-9_-]{0,31}"}
-  - {name: hosts, type: hosts, default: role=web, description: "Names (web-1, web-2) or labels (role=web)"}
+  - {name: hosts, type: hosts, default: role=web, description: "Host names (web-1, web-2) or labels (role=web)"}
 
 hosts: "{{inputs.hosts}}"
 rollout: {at_once: 10}
 
 prechecks:
-  - name: The account is there
+  - name: Check that the account exists
     command: [getent, passwd, "{{inputs.account}}"]
 
 steps:
-  - name: Close it
+  - name: Disable the account
     become: root
     command: [chage, --expiredate, "0", "{{inputs.account}}"]
     confidence_score: 0.99

@@ -1,17 +1,18 @@
-# Restarts one server behind a load balancer without a lost request: takes it out, restarts it, sees that it answers, and puts it back. Whatever fails in between,
-# the server is started and takes requests again. The balancer of `./cavra demo hosts` reads one file for each server.
+# Restarts one server without dropping requests: removes it from the load balancer, restarts the service, checks it and adds the server back.
+# If a step fails, the rollback starts the service and returns the server to the load balancer.
+# On the demo hosts (`./cavra demo hosts`), the load balancer keeps one state file per server.
 runbook_id: rb-restart-behind-balancer
 title: Restart a server behind a load balancer
 owner: operations
 match: {ticket_prefix: "LB-"}
 environments: [dev, staging]
 inputs:
-  - {name: server, default: web-1, pattern: "[A-Za-z0-9][A-Za-z0-9.-]*", description: "The server's name in the inventory and at the balancer"}
-  - {name: balancer, type: hosts, default: role=lb, description: "The balancer, or several"}
-  - {name: service, default: web, pattern: "[A-Za-z0-9][A-Za-z0-9@._-]*", description: "The service's name on the server"}
+  - {name: server, default: web-1, pattern: "[A-Za-z0-9][A-Za-z0-9.-]*", description: "Name of the server in the inventory and the load balancer"}
+  - {name: balancer, type: hosts, default: role=lb, description: "One or more load balancers"}
+  - {name: service, default: web, pattern: "[A-Za-z0-9][A-Za-z0-9@._-]*", description: "Name of the service to restart"}
 
 prechecks:
-  - name: Another server takes requests
+  - name: Check that another server is available
     hosts: "{{inputs.balancer}}"
     shell: true
     command: |
@@ -21,14 +22,14 @@ prechecks:
     confidence_score: 0.99
 
 steps:
-  - name: Take it out
+  - name: Remove from the load balancer
     hosts: "{{inputs.balancer}}"
     shell: true
     command: echo drained > /etc/lb/backends/{{inputs.server}}
     confidence_score: 0.99
     rollback: {shell: true, command: "echo ready > /etc/lb/backends/{{inputs.server}}", conditions: [failure, manual]}
 
-  - name: Restart it
+  - name: Restart the service
     hosts: "{{inputs.server}}"
     command: [service, "{{inputs.service}}", restart]
     blast_radius: medium
@@ -36,14 +37,14 @@ steps:
     confidence_score: 0.99
     rollback: {command: [service, "{{inputs.service}}", start], conditions: [failure, manual]}
 
-  - name: It runs
+  - name: Check service status
     hosts: "{{inputs.server}}"
     command: [service, "{{inputs.service}}", status]
     idempotent: true
     confidence_score: 0.99
     on_failure: rollback
 
-  - name: Put it back
+  - name: Add back to the load balancer
     hosts: "{{inputs.balancer}}"
     shell: true
     command: echo ready > /etc/lb/backends/{{inputs.server}}

@@ -1,23 +1,24 @@
-# Patches and restarts every server behind a balancer, one after the other: out of the balancer, restart, wait until it is back, in again, and only then the
-# next one. A server that does not come back pauses the run: it stays out of the balancer, those before it take requests, and the others were not touched.
-# Repair it, then `cavra run directive RUN retry --reason TEXT` goes on from there. The balancer of `./cavra demo hosts` reads a file for each server.
+# Patches and reboots the servers behind a load balancer, one at a time. Each server is removed from the load balancer, rebooted and added back
+# before the next one starts. If a server does not come back, the run pauses: that server stays out of the load balancer, and the others keep
+# serving requests. Repair the server, then continue with `cavra run directive RUN retry --reason TEXT`. On the demo hosts (`./cavra demo hosts`),
+# the load balancer keeps one state file per server.
 runbook_id: rb-rolling-reboot
-title: Patch and restart servers behind a balancer
+title: Patch and reboot servers behind a load balancer
 owner: operations
 match: {ticket_prefix: "PATCH-"}
 environments: [dev, staging, prod]
 inputs:
   - {name: servers, type: hosts, default: role=web}
   - {name: balancer, type: hosts, default: role=lb}
-  - {name: patch, type: boolean, default: false, description: "Install the patches of the package sources first"}
-  - {name: restart, default: "+1", pattern: "now|[+][1-3]", description: "In so many minutes, so that people can log out"}
+  - {name: patch, type: boolean, default: false, description: "Install package updates before rebooting"}
+  - {name: restart, default: "+1", pattern: "now|[+][1-3]", description: "When to reboot: now, or +1 to +3 minutes so that users can log out"}
 
 steps:
-  - name: Restart the servers
+  - name: Reboot the servers
     hosts: "{{inputs.servers}}"
     rollout: {at_once: 1}
     steps:
-      - name: Out of the balancer
+      - name: Remove from the load balancer
         hosts: "{{inputs.balancer}}"
         command: [sed, -i, s/ready/drained/, "/etc/lb/backends/{{host.name}}"]
         on_failure: pause
@@ -32,33 +33,33 @@ steps:
         timeout: 30m
         on_failure: pause
 
-      # In memory, so that it is gone after the restart.
-      - name: Mark that it has not restarted yet
+      # The marker file is in memory, so it disappears when the host reboots.
+      - name: Create a reboot marker
         command: [touch, /dev/shm/restarts]
         on_failure: pause
         confidence_score: 0.99
         rollback: {command: [rm, -f, /dev/shm/restarts], conditions: [manual]}
 
-      - name: Restart
+      - name: Reboot
         become: root
         command: [shutdown, -r, "{{inputs.restart}}"]
         irreversible: true
         on_failure: pause
 
-      - name: It is back
+      - name: Wait for the reboot
         command: [test, "!", -e, /dev/shm/restarts]
         idempotent: true
-        # More than five minutes: the time until it restarts, and that which it takes.
+        # Retries for more than five minutes, to cover both the shutdown delay and the boot time.
         retry: {max_attempts: 10, backoff: 30s}
         on_failure: pause
         confidence_score: 0.99
 
-      - name: It answers
+      - name: Check service status
         command: [service, web, status]
         retry: {max_attempts: 5, backoff: 5s}
         on_failure: pause
 
-      - name: In again
+      - name: Add back to the load balancer
         hosts: "{{inputs.balancer}}"
         command: [sed, -i, s/drained/ready/, "/etc/lb/backends/{{host.name}}"]
         on_failure: pause

@@ -1,8 +1,8 @@
-# Restarts every web server behind a balancer, one after the other: out of the balancer, restart, see that it answers, in again, and only then the next one.
-# If a server does not come back, it and those before it are brought back in reverse, and the others are not touched. The balancer of `./cavra demo hosts`
-# reads one file for each server.
+# Restarts the web servers behind a load balancer, one at a time. Each server is removed from the load balancer, restarted, checked and added back
+# before the next one starts. If a server fails, it and the earlier servers are rolled back in reverse order, and the remaining servers are not
+# changed. On the demo hosts (`./cavra demo hosts`), the load balancer keeps one state file per server.
 runbook_id: rb-rolling-web
-title: Restart all web servers behind a balancer
+title: Restart all web servers behind a load balancer
 owner: operations
 match: {ticket_prefix: "RW-"}
 environments: [dev, staging, prod]
@@ -11,7 +11,7 @@ inputs:
   - {name: balancer, type: hosts, default: role=lb}
 
 prechecks:
-  - name: Servers in the balancer
+  - name: Check the load balancer pool
     hosts: "{{inputs.balancer}}"
     command: [grep, -c, ready, -r, /etc/lb/backends]
 
@@ -20,7 +20,7 @@ steps:
     hosts: "{{inputs.servers}}"
     rollout: {at_once: 1}
     steps:
-      - name: Out of the balancer
+      - name: Remove from the load balancer
         hosts: "{{inputs.balancer}}"
         command: [sed, -i, s/ready/drained/, "/etc/lb/backends/{{host.name}}"]
         confidence_score: 0.99
@@ -30,11 +30,11 @@ steps:
         timeout: 1m
         confidence_score: 0.99
         rollback: {command: [service, web, start]}
-      - name: It answers
+      - name: Check service status
         command: [service, web, status]
         retry: {max_attempts: 3, backoff: 2s}
         on_failure: rollback
-      - name: In again
+      - name: Add back to the load balancer
         hosts: "{{inputs.balancer}}"
         command: [sed, -i, s/drained/ready/, "/etc/lb/backends/{{host.name}}"]
         confidence_score: 0.99

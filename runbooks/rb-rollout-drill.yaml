@@ -1,19 +1,19 @@
-# A drill for people and for the installation: goes over every host, fails on one of them on purpose, and takes back what it did on the hosts that it had reached,
-# last host first. It leaves nothing behind but a line in each rollback's output.
+# A drill for your team and your Cavra instance. It changes one host at a time, fails on purpose on one of them, and rolls back the changed hosts in
+# reverse order. Each rollback prints one line and renames the test file to drill.rolled-back.
 runbook_id: rb-rollout-drill
-title: "Drill: a rollout that fails in the middle"
+title: "Drill: roll back a partly completed rollout"
 owner: operations
 match: {ticket_prefix: "FLEET-"}
 environments: [dev, staging]
 inputs:
-  - {name: hosts, type: hosts, default: all, description: "Names (web-1, web-2) or labels (role=web); all for every host"}
-  - {name: fails_on, default: web-2, pattern: "[A-Za-z0-9][A-Za-z0-9.-]*", description: "The host on which it fails"}
+  - {name: hosts, type: hosts, default: all, description: "Host names (web-1, web-2) or labels (role=web), or all"}
+  - {name: fails_on, default: web-2, pattern: "[A-Za-z0-9][A-Za-z0-9.-]*", description: "Host on which the step should fail"}
 
 hosts: "{{inputs.hosts}}"
 rollout: {at_once: 1, stop_after: 1}
 
 steps:
-  - name: Change something
+  - name: Write a test file
     shell: true
     command: |
       set -eu

@@ -1,18 +1,18 @@
-# Asks a service for its page on every host, ten at a time, and says how long each one took. A host that does not answer does not keep the others from being asked.
+# Sends an HTTP request to the service on each host, ten hosts at a time, and prints the response time. A failed host does not stop the other checks.
 runbook_id: rb-service-health
-title: Does the service answer on every host?
+title: Check service health on every host
 owner: operations
 match: {ticket_prefix: "API-"}
 environments: [dev]
 inputs:
-  - {name: hosts, type: hosts, default: role=web, description: "Names (web-1, web-2) or labels (role=web)"}
-  - {name: url, default: "https://localhost/", pattern: "https?://[A-Za-z0-9./:_-]+", description: "Address as the host itself reaches it"}
+  - {name: hosts, type: hosts, default: role=web, description: "Host names (web-1, web-2) or labels (role=web)"}
+  - {name: url, default: "https://localhost/", pattern: "https?://[A-Za-z0-9./:_-]+", description: "URL to request from each host"}
 
 hosts: "{{inputs.hosts}}"
 rollout: {at_once: 10, stop_after: 100%}
 
 steps:
-  - name: Ask for the page
+  - name: Send an HTTP request
     command: [curl, --insecure, --silent, --show-error, --fail, --max-time, "10", --output, /dev/null, --write-out, "%{http_code} after %{time_total} s\n", "{{inputs.url}}"]
     lock: false
     idempotent: true

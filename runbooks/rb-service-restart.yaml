@@ -1,8 +1,8 @@
-# Restart of a service that answers wrongly. The service is a real one, a small TLS server, but a step's processes end with the step (each has a
-# process namespace of its own), so the service lives inside a step: every step that needs it starts it, and what goes from step to step is its
-# configuration and its log under /work. Against a host's service manager the restart step would be `systemctl restart NAME`.
+# Fixes a misconfigured service and restarts it. The service is a small TLS server. A step's processes exit with the step, so each step that needs the
+# server starts it again, and only its configuration and log in /work are shared between steps.
+# For a real service, the restart step would be `systemctl restart NAME`.
 runbook_id: rb-service-restart
-title: Restart a sample service with a corrected setting
+title: Fix a setting and restart a sample service
 owner: sre
 match: {ticket_prefix: "SVC-", service: sample-service}
 environments: [dev, staging]
@@ -11,7 +11,7 @@ inputs:
     type: integer
     default: 9443
     pattern: "[1-9][0-9]{3,4}"
-    description: Port of the service on the step's own loopback.
+    description: Port that the service listens on, inside the step's sandbox.
 worker_requirements: {capabilities: [shell, openssl], network_segment: any}
 
 prechecks:
@@ -26,7 +26,7 @@ prechecks:
     confidence_score: 0.99
     expect: {exit_code: 0}
 
-  - name: See that it answers wrongly
+  - name: Confirm that the health check fails
     shell: true
     command: |
       openssl s_server -accept 127.0.0.1:{{inputs.port}} -cert service.crt -key service.key -www $(cat service.options) >> service.log 2>&1 &
@@ -47,7 +47,7 @@ prechecks:
     expect: {exit_code: 0, stdout_matches: "health: bad"}
 
 steps:
-  - name: Correct the setting
+  - name: Fix the TLS setting
     shell: true
     command: |
       set -eu
@@ -63,7 +63,7 @@ steps:
       conditions: [failure, manual]
     expect: {exit_code: 0, stdout_matches: "is -tls1_3"}
 
-  # The old process is ended first and waited for; then the new one has 10 s to answer.
+  # Stops the old process and waits for it to exit. The new process then has 10 seconds to respond.
   - name: Restart the service
     shell: true
     command: |
@@ -100,7 +100,7 @@ steps:
     expect: {exit_code: 0, stdout_matches: "health: good"}
 
 postchecks:
-  - name: Look at the service's log
+  - name: Show the service log
     command: [tail, -n, 20, service.log]
     idempotent: true
     confidence_score: 0.99

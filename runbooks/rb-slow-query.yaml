@@ -1,17 +1,17 @@
-# Slow-query triage on a running PostgreSQL. By default that is the installation's own private server, through a socket that lets in one powerless
-# role (cavra_triage): it sees and ends its own sessions only. The run makes such a session itself, so nothing else is ever touched: a client
-# that is killed while its query runs, which PostgreSQL goes on executing for nobody. For a server of your own give socket_dir, user and database.
+# Finds and terminates a runaway query in PostgreSQL. By default, it connects to this Cavra instance's private database as cavra_triage, an
+# unprivileged role that can see and terminate only its own database sessions. The run creates the runaway query itself, by killing a client while
+# its query is still running, so nothing else is affected. To use your own database server, set socket_dir, user and database.
 runbook_id: rb-slow-query
-title: End a runaway query
+title: Terminate a runaway query
 owner: dba
 match: {ticket_prefix: "DB-", service: postgresql}
 environments: [dev, staging]
 inputs:
   - name: socket_dir
-    # `./cavra up` puts the folder of its own installation here when it loads this sample.
+    # When `./cavra up` loads this sample, it replaces this default with the socket directory of its own database.
     default: "/var/lib/cavra-actors/triage"
     pattern: "/[A-Za-z0-9 /._@+-]+"
-    description: Folder of the server's unix socket; the only thing outside /work that the steps reach.
+    description: Directory of the PostgreSQL Unix socket. This is the only path outside /work that the steps can access.
   - name: user
     default: cavra_triage
     pattern: "[a-z_][a-z0-9_-]{0,62}"
@@ -21,8 +21,8 @@ inputs:
 worker_requirements: {capabilities: [shell, postgres], network_segment: any}
 
 prechecks:
-  # The name of this run's session holds a random mark, by which the later steps find it and no other.
-  - name: Make a runaway query
+  # The connection's application name contains a random marker, so later steps find only this query.
+  - name: Start a runaway query
     shell: true
     command: |
       set -u
@@ -34,7 +34,7 @@ prechecks:
     confidence_score: 0.99
     expect: {exit_code: 0, stdout_matches: "its query was not"}
 
-  - name: See it run
+  - name: Confirm that the query is running
     shell: true
     command: |
       set -eu
@@ -47,7 +47,7 @@ prechecks:
     expect: {exit_code: 0, stdout_matches: "^1\\s*$"}
 
 steps:
-  # No shell here: what the sessions of this role do, the longest first.
+  # Lists this role's queries, longest-running first. This step does not use a shell.
   - name: List the longest-running statements
     command: [psql, -X, -h, "{{inputs.socket_dir}}", -U, "{{inputs.user}}", -d, "{{inputs.database}}", -c,
               "SELECT pid, date_trunc('second', now() - query_start) AS running, state, wait_event, left(query, 60) AS query FROM pg_stat_activity
@@ -58,8 +58,8 @@ steps:
     confidence_score: 0.99
     expect: {exit_code: 0, stdout_matches: "pg_sleep"}
 
-  # Marked critical: a person decides it. A session that was ended does not come back, so there is no rollback.
-  - name: End the session
+  # Critical steps always require approval. A terminated query cannot be restored, so there is no rollback.
+  - name: Terminate the query
     shell: true
     command: |
       set -eu
@@ -74,7 +74,7 @@ steps:
     expect: {exit_code: 0, stdout_matches: "ended [0-9]+ true"}
 
 postchecks:
-  - name: See that it is gone
+  - name: Verify that the query has stopped
     shell: true
     command: |
       set -eu

@@ -1,20 +1,21 @@
-# Ansible playbooks run as they are: the folder beside this file goes with the runbook, and its digest is approved. Try it on `./cavra demo hosts`.
+# Runs an unmodified Ansible playbook. The playbooks directory is saved with the runbook, and the approval covers its digest.
+# Try it on the demo hosts (`./cavra demo hosts`).
 runbook_id: rb-web-playbook
-title: Web servers as their playbook describes them
+title: Configure web servers with Ansible
 owner: operations
 match: {ticket_prefix: "PLAY-"}
 environments: [dev, staging, prod]
 inputs:
-  - {name: root, default: /var/www, pattern: "[A-Za-z0-9/._-]+", description: "Folder that the web servers serve"}
+  - {name: root, default: /var/www, pattern: "[A-Za-z0-9/._-]+", description: "Document root of the web servers"}
 
 steps:
-  - name: Settings and restart
+  - name: Apply the configuration and restart
     connector: ansible
     folder: playbooks
     hosts: role=web
     rollout: {canary: 1, at_once: 5}
     command: [web.yml, -e, "web_root={{inputs.root}}"]
-    # Runs before anybody is asked, and its difference for each host stands beside the question. A host on which something else would happen by then is left alone.
+    # Approvers see this diff for each host. If a host's diff changes after approval, the step does not run on that host.
     preview: {command: [web.yml, --check, --diff, -e, "web_root={{inputs.root}}"]}
     timeout: 10m
     confidence_score: 0.99

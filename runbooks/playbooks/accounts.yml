@@ -1,13 +1,13 @@
-# Who may log in. A list in group_vars is the usual place for the names.
+# Manages user accounts. In a real project, define the list in group_vars.
 - name: Accounts
   hosts: all
   become: true
   vars:
     accounts: [{name: ann, state: present}]
   tasks:
-    - name: The group of those who operate
+    - name: Create the operators group
       ansible.builtin.group: {name: operators}
-    - name: Account
+    - name: Create or remove accounts
       ansible.builtin.user:
         name: "{{ item.name }}"
         state: "{{ item.state }}"

@@ -1,11 +1,11 @@
-# What people read when they log in.
-- name: The notice at login
+# Sets the message that users see when they log in.
+- name: Login notice
   hosts: all
   become: true
   vars:
     notice: ""
   tasks:
-    - name: Notice
+    - name: Write /etc/motd
       ansible.builtin.copy:
         dest: /etc/motd
         content: |

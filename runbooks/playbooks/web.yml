@@ -1,4 +1,4 @@
-# The web servers as this folder describes them.
+# Configures the web servers.
 - name: Web servers
   hosts: web
   become: true

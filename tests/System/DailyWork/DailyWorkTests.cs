@@ -67,7 +67,7 @@ public sealed class DailyWorkTests
     /// <summary>The host that did not come back stays out of the balancer, and the run goes on once it is there again.</summary>
     private static async Task<JsonNode> Repair(RunningInstallation installation, SessionClient client, long session, JsonNode pause)
     {
-        pause["payload"]!["detail"]!.GetValue<string>().ShouldContain("It is back (web-3)");
+        pause["payload"]!["detail"]!.GetValue<string>().ShouldContain("Wait for the reboot (web-3)");
         Balancer(installation).ShouldBe(["ready", "ready", "drained"]);
         await StartHosts(installation, "prod");
         await client.Directive(session, "retry");

@@ -223,7 +223,8 @@ public sealed class RunbookUseTests
 
         var runbook = _shelf.Store(guide.Split("```yaml\n")[1].Split("```")[0]);
 
-        runbook.Steps.Where(s => s.Name.EndsWith("Restart it", StringComparison.Ordinal)).Select(s => s.Hosts.Single()).ShouldBe(["web-1", "web-2"]);
+        runbook.Steps.Where(s => s.Name.EndsWith("Restart the service", StringComparison.Ordinal)).Select(s => s.Hosts.Single())
+            .ShouldBe(["web-1", "web-2"]);
     }
 
     private static SessionPlan Plan(Runbook runbook, params (string Name, string Json)[] inputs) =>

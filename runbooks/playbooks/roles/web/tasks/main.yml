@@ -1,4 +1,4 @@
-- name: Settings
+- name: Write the configuration
   ansible.builtin.template:
     src: web.conf.j2
     dest: /etc/web/web.conf
@@ -7,10 +7,10 @@
     backup: true
   notify: Restart the web server
 
-- name: Restarted where the settings changed
+- name: Restart if the configuration changed
   ansible.builtin.meta: flush_handlers
 
-- name: The web server answers
+- name: Wait for the web server
   ansible.builtin.wait_for:
     port: "{{ web_port }}"
     timeout: 20
