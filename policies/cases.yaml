@@ -1,12 +1,14 @@
-# What policy says of commands. The built-in evaluator's tests run every row; an evaluator of your own (OPA) must give the same answers.
+# Expected policy decisions. The tests of the built-in evaluator run every case, and an external evaluator such as OPA must return the same decisions.
 #
-# command: a list is an argument vector, a text is the script of a shell: true step. The four columns are the verdicts in dev-flex, staging-standard,
-# prod-standard and prod-critical: allow, deny, or keys (require_approval with two approvals). rule: the id of a rule that must be among the reasons in every
-# column that is not allow. hosts: it runs on hosts of the inventory; as: the account that its step becomes there.
+# command:  A list of arguments, or a string with the script of a shell: true step.
+# verdicts: The decisions for the profiles in `columns`: allow, deny, or keys (require_approval with two approvals).
+# rule:     The ID of a rule that must be among the reasons in every profile whose verdict is not allow.
+# hosts:    Whether the command runs on hosts in the inventory.
+# as:       The user that the step runs as on those hosts.
 version: 1
 columns: [dev-flex, staging-standard, prod-standard, prod-critical]
 cases:
-  # --- the allow-list of the contract ---
+  # --- allow-listed commands ---
   - {command: [echo, hello], verdicts: [allow, allow, allow, allow]}
   - {command: [printf, "%s", x], verdicts: [allow, allow, allow, allow]}
   - {command: ["true"], verdicts: [allow, allow, allow, allow]}
@@ -38,7 +40,7 @@ cases:
   - {command: [/usr/sbin/logrotate, -f, /etc/logrotate.conf], verdicts: [allow, allow, allow, allow]}
   - {command: [psql, -c, select 1], verdicts: [allow, allow, allow, allow]}
 
-  # --- not on the list ---
+  # --- commands that are not allow-listed ---
   - {command: [curl, "http://example.com"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
   - {command: [python3, -c, print(1)], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
   - {command: [awk, "{ system($1) }"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
@@ -53,7 +55,7 @@ cases:
   - {command: [cp, a, b], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
   - {command: [truncate, -s, 0, /srv/app.log], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
 
-  # --- reading tools, each with twins that do more ---
+  # --- read-only commands and their variants that write ---
   - {command: ["awk", "NR > 1 && $5+0 > 80 {print $6}", "f"], verdicts: [allow, allow, allow, allow]}
   - {command: ["awk", "-F:", "-v", "max=5", "$3 > max { n++; s += $2 / 2 } END { printf \"%d %s\\n\", n, s }", "/etc/passwd"], verdicts: [allow, allow, allow, allow]}
   - {command: ["awk", "/error|warn/ { c[$1]++ } END { for (k in c) print c[k], k }"], verdicts: [allow, allow, allow, allow]}
@@ -226,7 +228,7 @@ cases:
   - {command: "kubectl logs \"$pod\"", verdicts: [allow, allow, allow, deny]}
   - {command: "echo x | sed \"s/a/$b/\"", verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
 
-  # --- what people change in services, by subcommand ---
+  # --- routine service changes, by subcommand ---
   - {command: [kubectl, -n, shop, rollout, restart, deploy/web], verdicts: [allow, allow, allow, deny], rule: scope.allow-list}
   - {command: [kubectl, --namespace=shop, --context, a, scale, deploy/web, --replicas=3], verdicts: [allow, allow, allow, deny]}
   - {command: [kubectl, -n, shop, delete, pod, web-1], verdicts: [keys, keys, keys, deny], rule: destructive.orchestrators}
@@ -254,7 +256,7 @@ cases:
   - {command: [curl, -X, TRACE, "https://lb-1:8443/"], network: ["lb-1:8443"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
   - {command: [curl, -X, PUT, -K, f, "https://lb-1:8443/"], network: ["lb-1:8443"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
 
-  # --- where a program lies ---
+  # --- program paths ---
   - {command: [/bin/echo, x], verdicts: [allow, allow, allow, allow]}
   - {command: [/usr/lib/postgresql/15/bin/psql, -c, select 1], verdicts: [allow, allow, allow, allow]}
   - {command: [/tmp/echo, x], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
@@ -265,7 +267,7 @@ cases:
   - {command: [/usr/bin/sub/echo, x], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
   - {command: [ECHO, x], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
 
-  # --- names that only look alike (C08) ---
+  # --- look-alike program names (C08) ---
   - {command: ["\u0435cho", x], verdicts: [deny, deny, deny, deny], rule: opaque.look-alike}
   - {command: ["\uff52\uff4d", -rf, /x], verdicts: [deny, deny, deny, deny], rule: opaque.look-alike}
   - {command: ["echo ", x], verdicts: [deny, deny, deny, deny], rule: opaque.look-alike}
@@ -374,7 +376,7 @@ cases:
   - {command: [mysql, -e, "select \"drop table x\""], verdicts: [allow, allow, allow, deny]}
   - {command: [redis-cli, FLUSHALL], verdicts: [keys, deny, deny, deny]}
 
-  # --- behind other programs (C08) ---
+  # --- wrapped commands (C08) ---
   - {command: [timeout, 5, echo, x], verdicts: [allow, allow, allow, allow]}
   - {command: [timeout, -s, KILL, 5, curl, x], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
   - {command: [nice, -n, 10, rm, -rf, /srv/a], verdicts: [keys, keys, keys, deny], rule: destructive.rm-recursive}
@@ -469,7 +471,7 @@ cases:
   - {command: "echo 'drop table x' | psql", verdicts: [keys, keys, keys, deny], rule: opaque.sql}
   - {command: ":(){ :|:& };:", verdicts: [allow, allow, allow, deny]}
 
-  # --- as people write for bash; a plain shell reads some of it otherwise ---
+  # --- bash syntax, some of which sh parses differently ---
   - {command: [bash, -c, "if [[ -f app.pid ]]; then echo runs; else echo stopped; fi"], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
   - {command: [bash, -c, "[[ -f a || $(reboot) ]]"], verdicts: [keys, deny, deny, deny], rule: power.machine}
   - {command: [bash, -c, "a=(x $(reboot)); echo ${a[0]}"], verdicts: [keys, deny, deny, deny], rule: power.machine}
@@ -484,7 +486,7 @@ cases:
   - {command: "[[ a || reboot ]]", verdicts: [keys, deny, deny, deny], rule: power.machine}
   - {command: "#!/usr/bin/env python3\nreboot", verdicts: [allow, deny, deny, deny]}
 
-  # --- what the step itself says ---
+  # --- risk declared by the step ---
   - {command: [echo, x], blast_radius: medium, verdicts: [allow, allow, allow, allow]}
   - {command: [echo, x], blast_radius: high, verdicts: [keys, keys, keys, keys], rule: two-key.high-blast}
   - {command: [echo, x], destructive: true, verdicts: [keys, keys, keys, keys], rule: two-key.declared-destructive}
@@ -531,7 +533,7 @@ cases:
   - {command: [journalctl, --vacuum-size, 1M], verdicts: [keys, keys, keys, keys], rule: destructive.logs}
   - {command: [journalctl, --version], verdicts: [allow, allow, allow, allow]}
 
-  # --- files, by their whole paths and in known folders alone where that is all that may be written ---
+  # --- file writes restricted to absolute paths in allowed directories ---
   - {command: [ansible-playbook, site.yml, --tags, web], hosts: true, as: root, verdicts: [allow, approval, approval, deny], rule: privilege.account}
   - {command: [ansible-playbook, site.yml], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
   - {command: [install, -m, "644", /tmp/new, /etc/nginx/nginx.conf], hosts: true, as: root, verdicts: [allow, approval, approval, approval], rule: privilege.account}
@@ -553,12 +555,12 @@ cases:
   - {command: [tar, -czf, /etc/cron.d/x, /srv], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
   - {command: [tar, -czf, /var/backups/x, --use-compress-program=id, /srv], verdicts: [allow, deny, deny, deny], rule: scope.allow-list}
 
-  # --- a restart, and nothing else, as root on hosts ---
+  # --- reboots as root on hosts ---
   - {command: [shutdown, -r, "+1"], hosts: true, as: root, verdicts: [keys, keys, keys, keys], rule: power.machine}
   - {command: [shutdown, -r, now], verdicts: [keys, deny, deny, deny], rule: power.machine}
   - {command: [shutdown, -h, now], hosts: true, as: root, verdicts: [keys, deny, deny, deny], rule: power.machine}
 
-  # --- as another account on hosts of the inventory ---
+  # --- commands that run as another user on hosts ---
   - {command: [systemctl, restart, nginx], hosts: true, verdicts: [allow, allow, allow, allow]}
   - {command: [systemctl, restart, nginx], hosts: true, as: root, verdicts: [allow, approval, approval, approval], rule: privilege.account}
   - {command: [psql, -c, select 1], hosts: true, as: postgres, verdicts: [allow, approval, approval, approval], rule: privilege.account}

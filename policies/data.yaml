@@ -1,27 +1,27 @@
-# Command scopes and rules of the built-in evaluator. Path by CAVRA_POLICY__DATA; read again when it changes.
+# The default policy: the command allow-list and rules for the built-in evaluator. See docs/reference/policy.md.
+# To use your own file, set CAVRA_POLICY__DATA. The file is reloaded when it changes.
 #
-# A command is judged by its argument vector after quoting is taken off, and by every program it starts: behind wrappers (timeout, nice, env, xargs,
-# find -exec, ...), in the scripts of shell: true steps, in sh -c. Names match the program without its folder; a path must lie in a trusted folder to count
-# for the allow-list. Text inside arguments never matches a program's name: "information" is not "format".
+# Policy evaluates a command's arguments after removing quotes. It also evaluates every program that the command starts, including programs behind
+# wrappers (timeout, nice, env, xargs, find -exec, ...), in shell: true scripts and in sh -c. Program names are matched without their directory.
+# A program given by path matches the allow-list only if it is in one of the trusted_folders. Text in arguments never matches a program name.
 #
-# An entry of `allow` can be narrowed: subcommands, services, targets, accounts, profiles, step_shell, and reads: true for programs that may only read. docs/reference/policy.md
-# says what counts as reading.
+# You can restrict an `allow` entry with subcommands, services, targets, accounts, profiles and step_shell, or to read-only use with reads: true.
 #
-# Profiles themselves (controls, scope, mandatory rollback) are in the code and not configurable.
+# The profiles themselves (controls, scope and mandatory rollback) are defined in code and cannot be configured.
 version: 1
 
 trusted_folders: [/bin, /sbin, /usr/bin, /usr/sbin, /usr/local/bin, /usr/local/sbin, /usr/lib/postgresql/*/bin]
 
-# Parts of the shell itself, allowed inside scripts of shell: true steps.
+# Shell builtins that are allowed in the scripts of shell: true steps.
 shell_builtins:
   [":", "[", cd, export, set, unset, exit, return, break, continue, shift, read, local, readonly, umask, wait, getopts, times, type, hash, jobs, pwd, echo, printf,
    test, "true", "false", trap, ulimit, kill, command, exec, declare, typeset, let, mapfile, readarray, shopt, pushd, popd, dirs, disown]
 
-# Cloud metadata services give out credentials; no step reaches them.
+# Cloud metadata services expose credentials, so no step can connect to them.
 denied_hosts: [169.254.169.254, "fd00:ec2::254", metadata.google.internal, metadata, 100.100.100.200]
 
-# A run that changes this many hosts, in one step or in several, has at least this blast radius, whatever its author says: high needs two approvals. So has a
-# command that changes everything that there is of something.
+# Minimum blast radius, regardless of what the runbook declares. The numbers count the hosts that a run changes across all of its steps.
+# `commands` lists commands that affect everything of one kind. A high blast radius needs two approvals.
 blast_radius:
   medium: 20
   high: 100
@@ -30,10 +30,10 @@ blast_radius:
     - {programs: [kubectl, oc], options: [all, A, all-namespaces], radius: high}
     - {programs: [apt, apt-get, dnf, yum, zypper, apk], arguments: [dist-upgrade, full-upgrade], radius: medium}
 
-# In prod a person approves every step. With [prod-standard, prod-critical] here, steps that are proven to only read ask nobody.
+# By default, every step in prod needs approval. List prod-standard or prod-critical here to let read-only steps run without approval.
 # reading_asks_nobody: [prod-standard]
 
-# staging-standard, prod-standard and prod-critical start only what stands here; dev-flex starts anything that no rule below stands against.
+# staging-standard, prod-standard and prod-critical allow only these programs. dev-flex allows any program that no rule below denies.
 allow:
   - programs: [echo, printf, "true", "false", test, "[", cat, head, tail, grep, egrep, fgrep, ls, stat, df, du, free, uptime, ps, id, seq, sleep, env,
                openssl, psql, journalctl, logrotate]
@@ -44,27 +44,27 @@ allow:
   - programs: [systemctl]
     subcommands: [status, restart, reload, start, is-active, is-enabled, is-failed, show, list-units, list-timers, cat]
   - programs: [service]
-  # Programs that can do more than read, only as far as they read: awk without system() and pipes, sed without e, w and -i, date without --set, ...
+  # Read-only use of programs that can also write: awk without system() and pipes, sed without e, w and -i, date without --set, and so on.
   - programs: [date, hostname, dmesg, ss, sort, uniq, pidstat, time]
     reads: true
   - programs: [awk, gawk, mawk, nawk, sed, tar, ip, top, iotop, sar, lsof, nginx, crontab, dpkg, rpm, timedatectl, hostnamectl, sysctl]
     reads: true
   - programs: [netstat, mpstat, last, w, which, pstree, lsmod, lspci, paste, join, rev, column, zgrep, getfacl]
-  # The same for what asks other machines and daemons. curl may GET from hosts that the step lists under `network`.
+  # Read-only use of network and daemon clients. curl can send GET requests to the addresses in the step's `network` field.
   - programs: [curl, kubectl, oc, docker, podman, git, mysql, mariadb, sqlite3, redis-cli, ping]
     reads: true
     profiles: [staging-standard, prod-standard]
   - programs: [dig, nslookup, host, traceroute, tracepath]
     profiles: [staging-standard, prod-standard]
-  # What changes files; the sandbox lets it change only what the step declares as writable.
+  # Programs that change files. In the sandbox, they can change only the paths in the step's `writable` field.
   - programs: [touch, mkdir, mktemp, cp, mv, ln, chmod, chown, rm, rmdir, truncate, dd, gzip, gunzip, zcat, xz, find, xargs, sync, install,
                sort, uniq]
     profiles: [staging-standard, prod-standard]
   - programs: [systemctl]
     subcommands: [stop]
     profiles: [staging-standard, prod-standard]
-  # What people change in services on ordinary days, by subcommand; of curl that is the method, and the hosts must stand under the step's `network`. In prod
-  # a person approves each step, and the rules below ask for two where something is deleted or stopped.
+  # Routine service changes, listed by subcommand. For curl, the subcommand is the HTTP method, and the address must be in the step's `network` field.
+  # In prod, each step needs approval. The rules below require two approvals to delete or stop something.
   - programs: [kubectl, oc]
     subcommands: [apply, rollout, scale, set, patch, label, annotate, cordon, uncordon, drain, delete, wait, exec]
     profiles: [staging-standard, prod-standard]
@@ -77,7 +77,8 @@ allow:
   - programs: [nginx]
     subcommands: [reload, reopen]
     profiles: [staging-standard, prod-standard]
-  # Patches must reach prod-critical too. They come from the machine's own package sources (packages.from-files), and removing asks two people.
+  # Package managers are allowed in every profile, so that prod-critical hosts can be patched. Packages must come from the configured repositories
+  # (rule packages.from-files), and removing a package needs two approvals.
   - programs: [apt, apt-get]
     subcommands: [update, install, reinstall, upgrade, dist-upgrade, full-upgrade, clean, autoclean, remove, purge, autoremove, list, show, policy]
   - programs: [dnf, yum]
@@ -86,47 +87,48 @@ allow:
     subcommands: [add, update, upgrade, del, list, info]
   - programs: [zypper]
     subcommands: [refresh, install, update, patch, remove, list-updates, info]
-  # prod-critical changes files in this way alone: one program and its words, no script; each file by its whole path, below one of these folders. So the
-  # person who approves sees which file becomes what, the worker judges it again, and a path with .. or a link to follow is not needed. What the file then
-  # says is in the command, or is an input whose SHA-256 the approval has.
-  # Left out on purpose is whatever decides who may log in, who is root and what starts by itself: sudoers, passwd, pam.d, ssh, cron, systemd, profile,
-  # ld.so, /usr, /root. Who may write there owns the host, and one approval is too little for that. So are chmod, chown and modes with setuid.
-  # Name your services' folders here.
+  # This entry is the only way to change files in prod-critical: a single command, not a script, with absolute paths in the directories below.
+  # The approver can see exactly which files change, and the worker checks the paths again. The new content is either part of the command or an
+  # input file whose SHA-256 checksum is covered by the approval.
+  # Files that control logins, root access or automatic startup are deliberately excluded: sudoers, passwd, pam.d, ssh, cron, systemd, profile,
+  # ld.so, /usr and /root. Write access to them gives full control of the host, and one approval is not enough for that. chmod, chown and setuid
+  # modes are excluded for the same reason.
+  # Add the directories of your own services here.
   - programs: [install, cp, mv, rm, mkdir, touch, sed, tar]
     writes: ["/etc/nginx/*", "/etc/apache2/*", "/etc/httpd/*", "/etc/haproxy/*", "/etc/lb/*", "/etc/postgresql/*", "/etc/mysql/*", "/etc/redis/*",
       "/etc/web/*", "/etc/web.conf", "/etc/motd", "/etc/motd.*", "/srv/*", "/var/www/*", "/var/backups/*", "/work/*", "/dev/shm/*"]
-  # A host restarts with `shutdown -r`, as root, and nothing else switches one off; power.machine asks two people.
+  # Hosts can be rebooted with `shutdown -r` as root, but not powered off. The rule power.machine requires two approvals.
   - programs: [shutdown]
     subcommands: [reboot]
     accounts: [root]
-  # It knows nothing but when accounts and passwords end.
+  # chage changes only the expiration dates of accounts and passwords.
   - programs: [chage]
     accounts: [root]
   - programs: [sh]
     step_shell: true
     profiles: [staging-standard, prod-standard]
-  # Steps with connector: ansible. What a playbook does cannot be read beforehand, so it counts as root's: privilege.account asks a person, who sees the digest
-  # of its folder. On the worker itself nobody starts it.
+  # For steps with connector: ansible. A playbook cannot be analyzed in advance, so it is treated as a root command. The rule privilege.account
+  # requires approval, which covers the digest of the playbook directory. This entry does not allow running ansible-playbook as a local command.
   - programs: [ansible-playbook]
     accounts: ["*"]
     profiles: [staging-standard, prod-standard]
-  # On hosts of the inventory steps may act as another account, by `become` or sudo written out. What they start there must stand above too, and the rule
-  # privilege.account asks a person. `accounts: [root, "app-*"]` narrows any entry to commands of these accounts.
+  # Steps on hosts can run as another user, with `become` or an explicit sudo or doas. The command itself must also be allowed above, and the rule
+  # privilege.account requires approval. To restrict any entry to specific users, add `accounts: [root, "app-*"]`.
   - programs: [sudo, doas]
     accounts: ["*"]
 
 rules:
-  # --- never ---
+  # --- always denied ---
   - id: destructive.root
     effect: deny
-    reason: Changing a whole system folder is never allowed.
+    reason: Recursive changes to a system directory are never allowed.
     programs: [rm, chmod, chown]
     options: [r, R, recursive]
     arguments: [/, "/*", /., /bin, /boot, /dev, /etc, /home, /lib, /lib64, /opt, /proc, /root, /run, /sbin, /srv, /sys, /usr, /var,
       /bin/, /boot/, /dev/, /etc/, /home/, /lib/, /opt/, /root/, /usr/, /var/]
   - id: destructive.root-find
     effect: deny
-    reason: Removing a whole system folder is never allowed.
+    reason: Deleting a system directory is never allowed.
     programs: [find]
     options: [delete]
     arguments: [/, /., /bin, /boot, /dev, /etc, /lib, /lib64, /proc, /root, /sbin, /sys, /usr, /bin/, /boot/, /dev/, /etc/, /lib/, /root/, /sbin/, /usr/]
@@ -142,32 +144,32 @@ rules:
     programs: [dropdb]
   - id: sql.client-escape
     effect: deny
-    reason: A database client may not start programs or read other scripts from inside SQL.
+    reason: SQL must not start programs or load other scripts.
     sql: [client-escape, program]
   - id: privilege.escalation
     effect: deny
-    reason: Steps may not change who they are.
+    reason: Steps must not switch users with this program.
     profiles: [prod-critical, prod-standard, staging-standard]
     programs: [su, pkexec, runuser, setpriv, capsh]
   - id: opaque.look-alike
     effect: deny
-    reason: The program's name does not look like what it is
+    reason: The program name contains misleading characters
     opaque: [look-alike-name]
   - id: opaque.allow-list
     effect: deny
-    reason: Only commands that can be read beforehand may run here
+    reason: This profile allows only commands that can be analyzed before they run
     profiles: [prod-critical, prod-standard, staging-standard]
     opaque: [dynamic-program, hidden-script, unreadable-script, environment-override]
 
   - id: packages.own-settings
     effect: deny
-    reason: Settings of a package manager can make it start any program.
+    reason: Overriding package manager settings is not allowed, because they can run arbitrary programs.
     profiles: [prod-critical, prod-standard, staging-standard]
     programs: [apt, apt-get, dnf, yum, zypper, apk]
     options: [o, c, option, config-file, config, setopt, installroot, root, no-gpg-checks, nogpgcheck, allow-unauthenticated, allow-untrusted]
   - id: packages.from-files
     effect: deny
-    reason: Packages come from the machine's package sources, not from files or addresses.
+    reason: Packages must come from the configured package repositories, not from files or URLs.
     profiles: [prod-critical, prod-standard, staging-standard]
     programs: [apt, apt-get, dnf, yum, zypper, apk]
     argument_prefixes: [/, ./, ../, "~", "http:", "https:", "ftp:", "file:"]
@@ -175,12 +177,12 @@ rules:
   # --- two approvals ---
   - id: opaque.deny-list
     effect: two_keys
-    reason: What cannot be read beforehand may be destructive and needs two approvals
+    reason: A command that cannot be analyzed may be destructive and needs two approvals
     profiles: [dev-flex]
     opaque: [dynamic-program, hidden-script, unreadable-script, environment-override]
   - id: opaque.sql
     effect: two_keys
-    reason: SQL that cannot be read beforehand may be destructive and needs two approvals
+    reason: SQL that cannot be analyzed may be destructive and needs two approvals
     opaque: [hidden-sql]
   - id: power.machine
     effect: two_keys
@@ -199,22 +201,22 @@ rules:
     arguments: [stop, shutdown, quit, graceful-stop]
   - id: destructive.rm-recursive
     effect: two_keys
-    reason: Removing a folder with all its content needs two approvals.
+    reason: Deleting a directory recursively needs two approvals.
     programs: [rm]
     options: [r, R, recursive]
   - id: destructive.find-delete
     effect: two_keys
-    reason: Removing everything that find finds needs two approvals.
+    reason: Bulk deletion with find needs two approvals.
     programs: [find]
     arguments: [-delete]
   - id: destructive.find-exec
     effect: two_keys
-    reason: Removing everything that find finds needs two approvals.
+    reason: Bulk deletion with find needs two approvals.
     programs: [rm, unlink, shred, truncate]
     argument_prefixes: ["{}"]
   - id: destructive.logs
     effect: two_keys
-    reason: Removing or moving the machine's logs needs two approvals.
+    reason: Deleting or rotating system logs needs two approvals.
     programs: [journalctl]
     options: [vacuum-size, vacuum-time, vacuum-files, rotate, flush, relinquish-var, smart-relinquish-var, setup-keys]
   - id: destructive.shred
@@ -223,7 +225,7 @@ rules:
     programs: [shred, wipe, srm]
   - id: destructive.filesystem
     effect: two_keys
-    reason: Making or wiping file systems and partitions needs two approvals.
+    reason: Creating or wiping file systems and partitions needs two approvals.
     programs: ["mkfs*", mke2fs, mkswap, wipefs, fdisk, sfdisk, cfdisk, sgdisk, gdisk, parted, blkdiscard, lvremove, vgremove, pvremove, lvreduce, resize2fs,
       cryptsetup, mdadm, tune2fs]
   - id: destructive.dd
@@ -255,7 +257,7 @@ rules:
     programs: [dropdb, dropuser, pg_dropcluster, pg_resetwal]
   - id: destructive.cache-flush
     effect: two_keys
-    reason: Emptying or stopping a data store needs two approvals.
+    reason: Flushing or stopping a data store needs two approvals.
     programs: [redis-cli]
     arguments: [FLUSHALL, FLUSHDB, flushall, flushdb, SHUTDOWN, shutdown]
   - id: destructive.orchestrators
@@ -270,11 +272,11 @@ rules:
     argument_prefixes: [delete-, terminate-, stop-, reboot-, deregister-]
   - id: destructive.accounts
     effect: two_keys
-    reason: Removing accounts needs two approvals.
+    reason: Deleting users or groups needs two approvals.
     programs: [userdel, groupdel, deluser, delgroup]
   - id: destructive.crontab
     effect: two_keys
-    reason: Removing a schedule needs two approvals.
+    reason: Deleting a crontab needs two approvals.
     programs: [crontab]
     options: [r]
   - id: destructive.firewall
@@ -300,17 +302,17 @@ rules:
   # --- one approval ---
   - id: privilege.account
     effect: approval
-    reason: Acting as another account on a host needs a person's approval.
+    reason: Running a command as another user on a host needs approval.
     profiles: [prod-critical, prod-standard, staging-standard]
     accounts: ["*"]
 
-# --- who, where and when ---
-# What a change needs whatever its commands are, over the facts of the change (docs/reference/policy.md#requirements). They only make decisions stricter.
-# Without their "# ", these say: payments hosts in prod need two people of team payments,
-# nothing changes on Friday after 15:00, agents change nothing in prod.
+# --- requirements ---
+# Requirements add approvers or deny changes based on requester, hosts and time (see docs/reference/policy.md#requirements). They can only make
+# decisions stricter. If you uncomment the examples below, changes to payments hosts in prod need two approvers from the payments team, no changes
+# are allowed on Fridays after 15:00, and AI agents cannot make changes in prod.
 # requirements:
 #   - id: payments
 #     when: environment == "prod" && hosts.exists(h, h.team == "payments")
 #     approval: 2 of payments
 #   - {id: friday, when: "now.weekday == 'friday' && now.hour >= 15", zone: Europe/Berlin, deny: No changes before the weekend, except: break_glass}
-#   - {id: agents, when: 'requester.kind == "agent" && environment == "prod"', deny: Agents change nothing in production}
+#   - {id: agents, when: 'requester.kind == "agent" && environment == "prod"', deny: AI agents cannot make changes in production}

@@ -1,14 +1,15 @@
-# The policy of Cavra Actors in OPA's language (Rego v1), for deployments with an Open Policy Agent (CAVRA_OPA__URL).
+# The Cavra policy in Rego v1, for deployments that use Open Policy Agent (CAVRA_OPA__URL).
 #
-# It gives the same verdicts as the built-in evaluator, from the same data (data.cavra.rules, made from policies/data.yaml). Commands are not taken apart
-# here: input.facts holds every program that the step may start, as found behind wrappers and in scripts. docs/reference/policy.md describes input and result.
+# It returns the same decisions as the built-in evaluator and uses the same data (data.cavra.rules, generated from policies/data.yaml).
+# It does not parse commands: input.facts lists every program that the step can start, including those in wrappers and scripts.
+# For the input and result formats, see docs/reference/policy.md.
 package cavra.policy
 
 import rego.v1
 
 profile := data.cavra.rules.profiles[input.profile]
 
-# Undefined (an unknown profile, a missing field) stays undefined, and the caller denies it.
+# For an unknown profile or a missing field, the result is undefined, and Cavra denies the step.
 decision := {
 	"allow": count(denied) == 0,
 	"two_keys": count(two_keys) > 0,
@@ -20,7 +21,7 @@ decision := {
 	is_array(input.facts.opaque)
 }
 
-# --- what stands against the step ---
+# --- denials and required approvals ---
 
 denied contains hit if some hit in hits("deny")
 
@@ -32,7 +33,7 @@ denied contains {"id": "scope.allow-list", "reason": sprintf("%s is not on the a
 	not on_allow_list(command)
 }
 
-denied contains {"id": "network.denied-host", "reason": sprintf("No step may reach %s.", [target])} if {
+denied contains {"id": "network.denied-host", "reason": sprintf("Steps are not allowed to connect to %s.", [target])} if {
 	some target in input.network
 	host := trim(regex.replace(target, ":[^:]*$", ""), "[]")
 	some name in data.cavra.rules.denied_hosts
@@ -46,11 +47,11 @@ denied contains {"id": "network.none", "reason": "prod-critical gives no step on
 
 two_keys contains hit if some hit in hits("two_keys")
 
-two_keys contains {"id": "two-key.high-blast", "reason": "A step of high blast radius needs two approvals."} if input.blast_radius == "high"
+two_keys contains {"id": "two-key.high-blast", "reason": "A step with a high blast radius needs two approvals."} if input.blast_radius == "high"
 
-two_keys contains {"id": "two-key.declared-destructive", "reason": "The step destroys something; that needs two approvals."} if input.destructive
+two_keys contains {"id": "two-key.declared-destructive", "reason": "A destructive step needs two approvals."} if input.destructive
 
-two_keys contains {"id": "two-key.irreversible", "reason": "The step cannot be undone; where a rollback is mandatory that needs two approvals."} if input.without_way_back
+two_keys contains {"id": "two-key.irreversible", "reason": "An irreversible step needs two approvals in a profile that requires rollbacks."} if input.without_way_back
 
 approvals contains hit if some hit in hits("approval")
 
@@ -60,7 +61,7 @@ hits(effect) := {{"id": rule.id, "reason": rule.reason} |
 	rule_fits(rule)
 }
 
-# --- rules: absent conditions do not restrict, the others must all hold ---
+# --- rules: a rule matches if all of its conditions match ---
 
 rule_fits(rule) if {
 	profile_fits(rule)
@@ -106,7 +107,7 @@ programs_fit(rule, command) if {
 	name_fits(pattern, command.program)
 }
 
-# Of rules and of allow-list entries: the account that a command gets on a host by sudo or doas.
+# Matches the user that a command runs as through sudo or doas. Applies to rules and allow-list entries.
 accounts_fit(entry, _) if not entry.accounts
 
 accounts_fit(entry, command) if {
@@ -116,7 +117,7 @@ accounts_fit(entry, command) if {
 
 arguments_fit(rule, _) if not rule.arguments
 
-# A word that may become other words could be any argument: enough to ask for two approvals, not enough to deny.
+# A word that is expanded at run time could be any argument. That is enough to require two approvals, but not to deny the step.
 arguments_fit(rule, command) if {
 	rule.arguments
 	rule.effect != "deny"
@@ -146,7 +147,7 @@ options_fit(rule, command) if {
 	may_be_option(rule, word)
 }
 
-# Behind a bare -- there are no options.
+# Arguments after a bare -- are not options.
 behind_end(command, at) if {
 	some before, word in command.arguments
 	before < at
@@ -172,7 +173,7 @@ may_be_option(rule, word) if {
 	is_option(word.text, option)
 }
 
-# A long name fits every abbreviation that the program would take, one letter fits inside a cluster (-rf).
+# A long option also matches its abbreviations. A single letter also matches inside combined options such as -rf.
 is_option(text, option) if {
 	startswith(text, "--")
 	count(option) > 1
@@ -249,7 +250,7 @@ shell_fits(entry, _) if not entry.step_shell
 
 shell_fits(_, command) if command.origin == "step_shell"
 
-# What counts as reading is found beforehand, and so are subcommands. Such a command may ask only hosts that the step lists.
+# Cavra determines subcommands and read-only use before it calls OPA. These commands can connect only to hosts that the step lists.
 reads_fit(entry, _) if not entry.reads
 
 reads_fit(_, command) if {
@@ -257,7 +258,7 @@ reads_fit(_, command) if {
 	not command.undeclared_kubeconfig
 }
 
-# A kubeconfig can name a program to run. An undeclared one is admitted only where the program may do more than read anyway.
+# A kubeconfig can specify a program to run, so an undeclared one is allowed only if the entry is not restricted to reading.
 reads_fit(_, command) if {
 	command.reads
 	some other in data.cavra.rules.allow
@@ -277,7 +278,7 @@ hosts_fit(_, command) if {
 	}
 }
 
-# Files are known only of commands that touch no others.
+# Written files are reported only for commands whose complete list of files is known.
 writes_fit(entry, _) if not entry.writes
 
 writes_fit(entry, command) if {
@@ -297,7 +298,7 @@ host_is_listed(host) if {
 	lower(target) == lower(host)
 }
 
-# A bare name is found by the worker's fixed path; a path must lie directly in a trusted folder.
+# A bare name is resolved with the worker's fixed PATH. A path must be directly inside a trusted directory.
 is_trusted(path) if not contains(path, "/")
 
 is_trusted(path) if {
@@ -362,7 +363,7 @@ target_is_on(entry, target) if {
 
 service(unit) := trim_suffix(unit, ".service")
 
-# A name, or its beginning and a star.
+# Matches an exact name, or a prefix followed by *.
 name_fits(pattern, name) if pattern == name
 
 name_fits(pattern, name) if {

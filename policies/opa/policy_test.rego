@@ -1,6 +1,6 @@
 # opa test policies/opa
 #
-# Every row of policies/cases.yaml in every profile (data.cavra.cases, made from it), and what is not in that table.
+# Tests every case in policies/cases.yaml (generated as data.cavra.cases) in every profile, plus cases that the file does not cover.
 package cavra.policy_test
 
 import rego.v1
