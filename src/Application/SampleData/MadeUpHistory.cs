@@ -80,7 +80,7 @@ public sealed class MadeUpHistory(
                 var playback = new Playback(item.Id, item.Run, new Dice((ulong)seed, (ulong)(item.Number + runs)));
                 if (playback.Play() is not { } commit) return;
                 var result = await journal.Append(commit);
-                if (result.Outcome != AppendOutcome.Committed) throw new StoreUnavailableException($"a made-up run was not stored: {result.Outcome}");
+                if (result.Outcome != AppendOutcome.Committed) throw new StoreUnavailableException($"Could not save a sample run: {result.Outcome}");
                 foreach (var (task, audit) in playback.Approvals) await approvals.Save(task, audit, []);
                 written.Add(new(item.Id, item.Run.Ticket, item.Run.Origin?.Source ?? default, item.Run.At, commit.Row.State));
             });
@@ -101,7 +101,7 @@ public sealed class MadeUpHistory(
         var planned = await grains.GetGrain<IRunbookCatalog>(MadeUpPeople.Tenant.Value).Plan(request);
         return planned is { Plan: { } plan, Problems.IsEmpty: true }
             ? (new(plan, PlanFacts.Of(request, null, planned), GivenInputs.Of(request.InputsJson)), null)
-            : (null, planned.Problems.FirstOrDefault()?.Detail ?? "there is no plan");
+            : (null, planned.Problems.FirstOrDefault()?.Detail ?? "the run could not be planned");
     }
 
     private MadeUpRun Story(
@@ -112,27 +112,29 @@ public sealed class MadeUpHistory(
         SessionState? stops = left <= Paused ? SessionState.Paused : left <= Paused + Waiting ? SessionState.WaitingForApproval : null;
         var kind = stops is { } state ? Open(state, left, plans) ?? kinds[0] : kinds[random.Next(kinds.Length)];
         var start = plans[kind];
+        // A pending approval follows successful pre-checks, so the run starts early enough for them to have finished by now.
+        var isPending = stops == SessionState.WaitingForApproval;
         var asker = kind.Asker == SessionSource.Agent ? MadeUpPeople.Agent : MadeUpPeople.All[random.Next(MadeUpPeople.All.Length)];
         return new()
         {
             Requester = asker,
             Ticket = string.Create(CultureInfo.InvariantCulture, $"DEMO-{1000 + number}"),
             Start = start with { Facts = start.Facts with { Requester = kind.Asker, Groups = asker.Roles } },
-            At = stops is not null ? time.GetUtcNow().AddMinutes(-random.Next(1, 5)) : When(random, days),
+            At = stops is not null ? time.GetUtcNow().AddMinutes(-random.Next(isPending ? 4 : 1, 5)) : When(random, days),
             Origin = Origin(kind.Asker, random),
-            FailsAt = stops == SessionState.Paused || random.Next(8) == 0 ? random.Next(start.Plan.Steps.Length) + 1 : null,
-            IsRejected = random.Next(20) == 0,
+            FailsAt = stops == SessionState.Paused || (!isPending && random.Next(8) == 0) ? random.Next(start.Plan.Steps.Length) + 1 : null,
+            IsRejected = !isPending && random.Next(20) == 0,
             StopsAt = stops,
             Worker = Worker,
         };
     }
 
-    /// <summary>A kind of run that comes to stand: people decide its first step, or nothing can be taken back when it fails.</summary>
+    /// <summary>Selects the kind for an unfinished run: a staging run that pauses on failure, or a prod change that needs approval.</summary>
     private static MadeUpKind? Open(SessionState state, int number, Dictionary<MadeUpKind, PlannedStart> plans)
     {
         var fitting = plans.Where(p => state == SessionState.Paused
             ? p.Key.Profile == EnvironmentProfile.StagingStandard
-            : p.Value.Plan.Gates is [{ Automatic: false }, ..]).Select(p => p.Key).ToList();
+            : p.Key.Asker == SessionSource.Person && p.Value.Plan.Environment == TargetEnvironment.Prod).Select(p => p.Key).ToList();
         return fitting.Count == 0 ? null : fitting[number % fitting.Count];
     }
 
@@ -149,9 +151,9 @@ public sealed class MadeUpHistory(
 
     private static SessionOrigin? Origin(SessionSource source, Dice random) => source switch
     {
-        SessionSource.Agent => new(source, "demo-triage", random.Next(2) == 0 ? "the shop's error rate is above 2 %" : "a disk fills unusually fast"),
-        SessionSource.Schedule => new(source, Schedule, "the nightly look at certificates and workers"),
-        SessionSource.Hook => new(source, Hook, "Disk of shop-web-3 is 93 % full"),
+        SessionSource.Agent => new(source, "demo-triage", random.Next(2) == 0 ? "Shop error rate is above 2%" : "Disk usage is growing quickly"),
+        SessionSource.Schedule => new(source, Schedule, "Nightly certificate and worker check"),
+        SessionSource.Hook => new(source, Hook, "Disk usage on shop-web-3 is 93%"),
         _ => null,
     };
 }

@@ -26,7 +26,7 @@ internal static class MadeUpOutput
             "grep" => "root = /var/www/current\n",
             "psql" => $"  pid  | running  | query\n {random.Next(1000, 32000)} | 00:{random.Next(10, 59)}:12 | SELECT * FROM orders\n(1 row)\n",
             "echo" => string.Join(' ', command.Argv[1..]) + "\n",
-            _ when command.Shell => $"{random.Next(2, 40)} files looked at, {random.Next(0, 3)} changed\n",
+            _ when command.Shell => $"{random.Next(2, 40)} files checked, {random.Next(0, 3)} changed\n",
             _ => "",
         };
     }

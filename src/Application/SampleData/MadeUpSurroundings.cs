@@ -39,14 +39,14 @@ internal sealed class MadeUpSurroundings(IScheduleStore schedules, IHookStore ho
             RunbookId = "rb-check-worker",
             TicketId = "DEMO-NIGHT",
             EnvironmentProfile = EnvironmentProfile.DevFlex,
-            Reason = "the nightly look at certificates and workers",
+            Reason = "Nightly certificate and worker check",
             Cron = "30 2 * * *",
             Owner = MadeUpPeople.All[0].Subject,
             UpdatedBy = MadeUpPeople.All[0].Subject,
             UpdatedAt = now,
             Version = 1,
             LastRun = lines.LastOrDefault(),
-            Paused = new(MadeUpPeople.All[0].Subject, now, "Made up: resume it, and it runs"),
+            Paused = new(MadeUpPeople.All[0].Subject, now, "Sample schedule. Resume it to start real runs."),
         };
         var stored = new StoredSchedule(Tenant, schedule, now, null, [], now.UtcTicks).With(lines);
         await schedules.Save(stored, 0, [Row(now, "schedule.put", "schedule:" + schedule.Name)], []);
@@ -61,7 +61,7 @@ internal sealed class MadeUpSurroundings(IScheduleStore schedules, IHookStore ho
             {
                 Fingerprint = $"made-up-{run.Id}",
                 Status = AlertStatus.Firing,
-                Summary = "Disk of shop-web-3 is 93 % full",
+                Summary = "Disk usage on shop-web-3 is 93%",
                 Outcome = AlertOutcome.Started,
                 Rule = "disk",
                 TicketId = run.Ticket,
@@ -87,7 +87,7 @@ internal sealed class MadeUpSurroundings(IScheduleStore schedules, IHookStore ho
             TenantId = Tenant,
             State = BreakGlassState.Reviewed,
             TicketId = ticket,
-            Reason = "The shop is down at night, and nobody of the approvers answers",
+            Reason = "Overnight shop outage, and no approver is responding",
             Hours = 1,
             RequestedBy = MadeUpPeople.All[2].Subject,
             RequestedAt = at,
@@ -97,7 +97,7 @@ internal sealed class MadeUpSurroundings(IScheduleStore schedules, IHookStore ho
             ReviewDueAt = at.AddMinutes(3).AddDays(1),
             ReviewedBy = "auditor",
             ReviewedAt = at.AddHours(9),
-            Notes = "Needed. Two approvers are on call from now on.",
+            Notes = "Use was justified. We now keep two approvers on call.",
         };
         await emergencies.Save(new(item, 1), [Row(at, "break_glass.confirm", "break_glass:" + item.BreakGlassId)], []);
     }

@@ -11,10 +11,10 @@ namespace Cavra.Actors.Application.SampleData;
 internal sealed partial class Playback
 {
     private static readonly ImmutableArray<string> Notes =
-        ["looks right", "checked the graphs first", "agreed with the team", "go ahead", "the customer knows", "read the output of the checks"];
+        ["Looks good", "Checked the dashboards", "Discussed with the team", "Go ahead", "Customer has been notified", "Pre-checks look fine"];
 
     private static readonly ImmutableArray<string> Objections =
-        ["not while the sale is on", "the wrong host, look again", "wait for the backup first", "please take the newer runbook"];
+        ["Not during the sale", "Wrong host, please check", "Wait for the backup to finish", "Please use the newer runbook"];
 
     private bool Decide(Approval open)
     {
@@ -37,8 +37,11 @@ internal sealed partial class Playback
 
         _approvals.Add((task with { Version = 1 }, audit));
         if (!Take(new SessionInput.TaskSeen(task), task.Votes is [.., var last] ? last.By : "system")) return false;
-        return task.State != ApprovalState.Expired || Ask(new CancelSession("nobody may decide this") { Actor = run.Requester });
+        return task.State != ApprovalState.Expired || Ask(new CancelSession("No eligible approver is available") { Actor = run.Requester });
     }
+
+    /// <summary>Pre-checks are approved during playback, so that the approval left for the user is for the change itself.</summary>
+    private bool CoversMainStep(Approval open) => open.Request.StepNumbers.Any(n => Current.Plan.Steps[n - 1].Phase == StepPhase.Main);
 
     /// <summary>Leaves the approval to real people, and the worker to other runs.</summary>
     private bool LeaveOpen(Approval open)
@@ -79,10 +82,11 @@ internal sealed partial class Playback
         var asked = Current.Plan.Steps.FirstOrDefault(s => s.Number >= Current.Cursor && s.Ask is not null);
         if (Current.Reason is null && asked is { Ask: { } question })
             return Ask(new AnswerStep { Actor = person, StepNumber = asked.Number, Answer = question.Answers is [var first, ..] ? first : null })
-                || Ask(new CancelSession("it is not needed any more") { Actor = person });
+                || Ask(new CancelSession("No longer needed") { Actor = person });
         var canUndo = Current.Plan.Environment != TargetEnvironment.Dev && random.Next(3) == 0;
-        return Ask(canUndo ? new GiveDirective(DirectiveKind.Rollback, "take it back, we look at it tomorrow") { Actor = person }
-                : new GiveDirective(run.IsRejected ? DirectiveKind.Cancel : DirectiveKind.Retry, "the cause is put right") { Actor = person })
-            || Ask(new CancelSession("it is not needed any more") { Actor = person });
+        return Ask(canUndo ? new GiveDirective(DirectiveKind.Rollback, "Rolling back until we can investigate") { Actor = person }
+                : run.IsRejected ? new GiveDirective(DirectiveKind.Cancel, "The change was rejected") { Actor = person }
+                : new GiveDirective(DirectiveKind.Retry, "Fixed the root cause") { Actor = person })
+            || Ask(new CancelSession("No longer needed") { Actor = person });
     }
 }

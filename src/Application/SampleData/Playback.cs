@@ -81,7 +81,8 @@ internal sealed partial class Playback(SessionId id, MadeUpRun run, Dice random)
             && Take(new SessionInput.Offered(run.Worker, TransportChannel.Websocket), "system"),
         { Placement: { Kind: PlacementKind.Offered, Assignment: { } assignment } } => Wait(100, 600)
             && Tell(new PreflightFrame { SessionId = id, AssignmentId = assignment, Ok = true }),
-        { State: SessionState.WaitingForApproval, OpenApproval: { } open } => run.StopsAt == Current.State ? LeaveOpen(open) : Decide(open),
+        { State: SessionState.WaitingForApproval, OpenApproval: { } open } =>
+            run.StopsAt == Current.State && CoversMainStep(open) ? LeaveOpen(open) : Decide(open),
         { State: SessionState.Paused } => run.StopsAt == Current.State ? LetWorkerGo() : Direct(),
         { Run: { } command } => Carry(command),
         _ => Wait(10_000, 60_000) && Take(new SessionInput.TimePassed(null), "system"),

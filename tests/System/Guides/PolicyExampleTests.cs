@@ -12,6 +12,8 @@ public sealed class PolicyExampleTests
         await using var installation = await RunningInstallation.Start(workers: 0);
         await TypedClient.Type(installation, installation.Data.Root, "demo", "history", "--runs", "600");
         (await TypedClient.Type(installation, installation.Data.Root, "host", "show", "shop-web-1")).ShouldContain("cavra run list --host shop-web-1");
+        // The pending approvals are for the changes themselves, not for their read-only pre-checks.
+        (await TypedClient.Type(installation, installation.Data.Root, "approvals")).ShouldMatch(@"service\W+web\W+restart");
         var lines = await File.ReadAllLinesAsync(Path.Combine(WorkingCopy.Root, "policies/data.yaml"));
         var examples = Array.IndexOf(lines, "# requirements:");
         examples.ShouldBeGreaterThan(0);

@@ -14,21 +14,21 @@ namespace Cavra.Actors.Cli.Dev.Demo;
 internal static class DemoCommand
 {
     internal static Command Create(CliContext context) =>
-        new("demo", "Things to try the product on.") { Hosts(context), HistoryCommand.Create(context) };
+        new("demo", "Create demo hosts and sample data") { Hosts(context), HistoryCommand.Create(context) };
 
     private static Command Hosts(CliContext context)
     {
-        var remove = new Option<bool>("--remove") { Description = "Remove the hosts and everything that belongs to them." };
-        var environment = HostCommands.Environment("Their environment in the inventory: at first dev, then the one that they have.");
+        var remove = new Option<bool>("--remove") { Description = "Remove the demo hosts and their files" };
+        var environment = HostCommands.Environment("Environment for the hosts (default: their current environment, or dev)");
         environment.AcceptOnlyFromAmong("dev", "staging", "prod");
         var output = new Option<string>("--output", "-o")
         {
-            Description = "Form of the answer.",
+            Description = "Output format",
             DefaultValueFactory = _ => "table",
             HelpName = "json|table",
         };
         output.AcceptOnlyFromAmong("json", "table");
-        var command = new Command("hosts", "Start five hosts with real SSH servers on this machine and add them to the inventory. Needs root.")
+        var command = new Command("hosts", "Start five local SSH hosts and add them to the inventory (requires root)")
         {
             remove,
             environment,
@@ -56,7 +56,7 @@ internal static class DemoCommand
         Print(printer, machines);
         using var api = DemoInventory.Connect(data);
         var cavra = context.CommandName;
-        if (api is null) printer.Remark($"No API runs here, so the hosts are not in the inventory yet: start {cavra} up, then run this again.");
+        if (api is null) printer.Remark($"The hosts are not in the inventory because Cavra is not running. Run {cavra} up, then try again.");
         else await new DemoInventory(api).AddAsync(machines, environment, cancellationToken);
         if (printer.Json) return;
         printer.Line("");
@@ -64,7 +64,7 @@ internal static class DemoCommand
         printer.Line($"  {cavra} host list --label site=demo");
         printer.Line($"  {cavra} run start rb-rolling-restart --ticket ROLL-1 --watch");
         printer.Line($"  ssh -F {MachineLogin.ConfigurationOf(data.Demo)} web-1");
-        printer.Line($"{cavra} demo hosts --remove takes them away again.");
+        printer.Line($"To remove the hosts, run {cavra} demo hosts --remove");
     }
 
     private static void Print(Printer printer, IReadOnlyList<Machine> machines)
@@ -90,7 +90,7 @@ internal static class DemoCommand
             "",
             new Column("HOST", "name"),
             new Column("LOGIN", h => $"{h.Text("user")}@{h.Text("address")}"),
-            new Column("HAS", h => DemoHosts.DescriptionOf(h.Text("name"))),
+            new Column("DESCRIPTION", h => DemoHosts.DescriptionOf(h.Text("name"))),
             new Column("HOST KEY", "host_key_fingerprint"));
     }
 }

@@ -29,10 +29,10 @@ internal static class DemoHosts
     /// <summary>What there is to see and to change on a host, for people.</summary>
     internal static string DescriptionOf(string name) => name switch
     {
-        "web-3" => "service web (TLS, port 443); /data is full of old logs",
-        "lb-1" => "a file per web server in /etc/lb/backends: ready or drained",
-        "db-1" => "nothing but SSH, and no sudo for deploy",
-        _ => "service web (TLS, port 443), settings in /etc/web.conf",
+        "web-3" => "Web server (TLS, port 443); /data is full of old logs",
+        "lb-1" => "Load balancer; backend states are in /etc/lb/backends",
+        "db-1" => "SSH only; deploy has no sudo access",
+        _ => "Web server (TLS, port 443); configured in /etc/web.conf",
     };
 
     /// <summary>Starts the hosts that do not run.</summary>
@@ -68,7 +68,7 @@ internal static class DemoHosts
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CliFailureException($"demo_files: the files of the hosts could not be changed: {e.Message}");
+            throw new CliFailureException($"demo_files: Could not update the demo hosts' files: {e.Message}");
         }
     }
 }

@@ -32,7 +32,7 @@ internal sealed class DemoInventory(ApiClient api)
         if (machines.FirstOrDefault(m => known.TryGetValue(m.Name, out var host) && !IsOfDemo(host)) is { } taken)
         {
             throw new CliFailureException(
-                $"demo_name_taken: the inventory has another host {taken.Name}, so the demo hosts run but were not added. " +
+                $"demo_name_taken: The demo hosts were not added because the inventory already has a host named {taken.Name}. " +
                 $"Remove it with {ThisCommand.Name} host remove {taken.Name}.");
         }
 

@@ -26,7 +26,7 @@ internal static class DemoRemoval
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            refusal = new CliFailureException($"demo_inventory_unchanged: the API did not answer within {InventoryLimit.TotalSeconds:0} s.");
+            refusal = new CliFailureException($"demo_inventory_unchanged: The server did not respond within {InventoryLimit.TotalSeconds:0} s.");
         }
 
         var removed = await DemoHosts.RemoveAsync(data, cancellationToken);
@@ -50,7 +50,7 @@ internal static class DemoRemoval
         }
         catch (CliFailureException e)
         {
-            await context.Error.WriteLineAsync($"cavra: the demo hosts were not {done} completely: {SafeText.Line(e.Message)}");
+            await context.Error.WriteLineAsync($"cavra: the demo hosts could not be fully {done}: {SafeText.Line(e.Message)}");
         }
     }
 }

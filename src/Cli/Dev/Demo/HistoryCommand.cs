@@ -9,25 +9,25 @@ internal static class HistoryCommand
 {
     internal static Command Create(CliContext context)
     {
-        var days = Number("--days", "How far back it reaches.", 90, 365);
-        var runs = Number("--runs", "How many runs there are.", 1200, 20_000);
-        var seed = Number("--seed", "Another number gives another history.", 1, int.MaxValue);
-        var remove = new Option<bool>("--remove") { Description = "Remove everything that this command made up." };
-        var command = new Command("history", "Fill a development installation with a made-up past: runs, people, hosts, alerts, schedules.")
+        var days = Number("--days", "Number of days of history", 90, 365);
+        var runs = Number("--runs", "Number of runs to generate", 1200, 20_000);
+        var seed = Number("--seed", "Random seed; the same seed generates the same runs", 1, int.MaxValue);
+        var remove = new Option<bool>("--remove") { Description = "Remove all sample data" };
+        var command = new Command("history", "Seed a development instance with sample data")
         {
             days, runs, seed, remove,
         };
         command.SetAction(async (parsed, stop) =>
         {
             using var api = DemoInventory.Connect(ApiTarget.FindData(context))
-                ?? throw new CliFailureException($"api_unreachable: no development installation runs here. Start {context.CommandName} up first.");
+                ?? throw new CliFailureException($"api_unreachable: No development instance is running. Run {context.CommandName} up first.");
             var printer = new Printer(context, json: false);
             var shop = new MadeUpShop(api);
             if (parsed.GetValue(remove))
             {
                 var removed = (await api.DeleteAsync(MadeUpShop.History, stop)).GetProperty("runs").GetInt32();
                 await shop.RemoveAsync(stop);
-                printer.Line($"cavra: removed {removed} made-up runs, and the hosts, account, schedule and hook of the made-up shop");
+                printer.Line($"cavra: removed {removed} sample runs and the sample hosts, service account, schedule and webhook");
                 return ExitCodes.Ok;
             }
 
@@ -38,9 +38,9 @@ internal static class HistoryCommand
                 json.WriteNumber("runs", parsed.GetValue(runs));
                 json.WriteNumber("seed", parsed.GetValue(seed));
             }, idempotencyKey: null, stop);
-            printer.Line($"cavra: made up {answer.GetProperty("runs").GetInt32()} runs of {parsed.GetValue(days)} days, with tickets DEMO-...");
-            foreach (var left in answer.Items("left")) printer.Remark($"Left out: {left.GetString()}");
-            printer.Line($"Nothing of it ever ran. Remove it with {context.CommandName} demo history --remove");
+            printer.Line($"cavra: generated {answer.GetProperty("runs").GetInt32()} sample runs over {parsed.GetValue(days)} days (tickets DEMO-*)");
+            foreach (var left in answer.Items("left")) printer.Remark($"Skipped {left.GetString()}");
+            printer.Line($"No commands were executed. To remove the sample data, run {context.CommandName} demo history --remove");
             return ExitCodes.Ok;
         });
         return command;
@@ -51,7 +51,7 @@ internal static class HistoryCommand
         var option = new Option<int>(name) { Description = description, DefaultValueFactory = _ => usual, HelpName = "N" };
         option.Validators.Add(result =>
         {
-            if (result.GetValueOrDefault<int>() is var value && (value < 1 || value > most)) result.AddError($"{name} must be from 1 to {most}.");
+            if (result.GetValueOrDefault<int>() is var value && (value < 1 || value > most)) result.AddError($"{name} must be between 1 and {most}.");
         });
         return option;
     }

@@ -28,7 +28,7 @@ internal sealed class MadeUpShop(ApiClient api)
     {
         foreach (var environment in Hosts.Select(h => h.Environment).Distinct())
         {
-            using var key = new StringContent("made up: this key opens nothing");
+            using var key = new StringContent("sample data: not a real key");
             key.Headers.ContentType = new MediaTypeHeaderValue("application/octet-stream");
             await api.SendAsync(HttpMethod.Put, $"/api/v1/credentials/{Credential}?scope={environment}", key, cancellationToken);
         }
@@ -57,7 +57,7 @@ internal sealed class MadeUpShop(ApiClient api)
             ["kind"] = "agent",
             ["owner"] = "amara",
             ["team"] = "sre",
-            ["description"] = "Made up: looks at alerts of the shop and starts what helps",
+            ["description"] = "Sample AI agent that triages shop alerts and starts runbooks",
         }, cancellationToken);
         await PutAsync(Hook, new()
         {

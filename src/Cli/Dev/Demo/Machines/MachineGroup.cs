@@ -23,7 +23,7 @@ internal sealed class MachineGroup(string folder)
     internal static void CheckRoot()
     {
         if (!Environment.IsPrivilegedProcess)
-            throw new MachineException("demo_needs_root", "the hosts need root, because they have network interfaces and file systems of their own.");
+            throw new MachineException("demo_needs_root", "Demo hosts require root to create network interfaces and file systems.");
     }
 
     /// <exception cref="MachineException">This user may not make hosts, or a program is missing.</exception>
@@ -123,6 +123,6 @@ internal sealed class MachineGroup(string folder)
         process.Dispose();
         if (answers) return;
         await MachineProcess.EndAsync(root, cancellationToken);
-        throw new MachineException("demo_host_failed", $"the SSH server of {setup.Name} does not answer; its log: {root}/var/log/auth.log");
+        throw new MachineException("demo_host_failed", $"The SSH server on {setup.Name} is not responding. See {root}/var/log/auth.log");
     }
 }

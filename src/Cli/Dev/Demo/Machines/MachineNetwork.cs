@@ -48,7 +48,7 @@ internal sealed record MachineNetwork(int Number)
         }
 
         var ranges = string.Join(" and ", Ranges.Select(r => r + "0.0/16"));
-        throw new MachineException("demo_no_network", $"no free network for the hosts: this machine uses or routes to {ranges}.");
+        throw new MachineException("demo_no_network", $"No subnet is free for the demo hosts. This machine already uses or routes to {ranges}.");
     }
 
     /// <summary>Gives a process's network namespace the interface <c>eth0</c>. It vanishes with the namespace.</summary>

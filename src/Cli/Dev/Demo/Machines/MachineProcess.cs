@@ -78,7 +78,7 @@ internal static class MachineProcess
     internal static MachineException Failed(string root, string errors)
     {
         var said = File.Exists(errors) ? File.ReadLines(errors).LastOrDefault(l => l.Length > 0) : null;
-        return new MachineException("demo_host_failed", $"{Path.GetFileName(root)} did not start: {said ?? "no reason given"} (all of it: {errors})");
+        return new MachineException("demo_host_failed", $"{Path.GetFileName(root)} did not start: {said ?? "no reason given"} (full log: {errors})");
     }
 
     private static async Task EndAsync(Func<Host, bool> isMeant, CancellationToken cancellationToken)
@@ -91,7 +91,7 @@ internal static class MachineProcess
         while (Array.Exists(processes, id => Read($"/proc/{id}/cmdline").Length > 0))
         {
             if (TimeProvider.System.GetElapsedTime(started) > Limit)
-                throw new MachineException("demo_host_runs", $"a host does not end (processes {string.Join(", ", processes)}).");
+                throw new MachineException("demo_host_runs", $"Could not stop a demo host (processes {string.Join(", ", processes)}).");
             await timer.WaitForNextTickAsync(cancellationToken);
         }
     }

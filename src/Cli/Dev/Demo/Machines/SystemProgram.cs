@@ -12,7 +12,7 @@ internal static class SystemProgram
     /// <exception cref="MachineException">It is not installed.</exception>
     internal static string Find(string name) =>
         Folders.Select(f => Path.Combine(f, name)).FirstOrDefault(File.Exists)
-        ?? throw new MachineException("demo_program_missing", $"{name} is not installed; cavra demo hosts installs what it needs.");
+        ?? throw new MachineException("demo_program_missing", $"{name} is not installed. Run ./cavra demo hosts to install it.");
 
     /// <summary>Runs a program to its end and returns what it printed.</summary>
     /// <exception cref="MachineException">It failed; the message has its last line.</exception>
@@ -42,7 +42,7 @@ internal static class SystemProgram
         {
             process.Kill();
             cancellationToken.ThrowIfCancellationRequested();
-            throw new MachineException("demo_program_failed", $"{name} did not end within {Limit.TotalSeconds:0} s.");
+            throw new MachineException("demo_program_failed", $"{name} timed out after {Limit.TotalSeconds:0} s.");
         }
     }
 }
