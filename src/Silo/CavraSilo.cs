@@ -68,7 +68,7 @@ public static class CavraSilo
         var settings = SiloSettings.Read(configuration);
         services.AddSingleton(settings);
         services.AddSingleton(settings.Sessions);
-        services.AddSingleton(settings.Workers);
+        services.AddSingleton(settings.Workers).AddSingleton(ReadKeptFileSettings(configuration));
         services.AddSingleton(settings.FeatureFlags);
         services.AddSingleton(new SiloPlace(dataDirectory));
         services.TryAddSingleton(s => new WallClock(s.GetRequiredService<TimeProvider>()));
@@ -166,6 +166,12 @@ public static class CavraSilo
         var storage = new SiloStorage(SiloSettings.Read(configuration), new SiloPlace(dataDirectory, host), time, loggers, meter);
         storage.Begin();
         return storage;
+    }
+
+    private static KeptFileSettings ReadKeptFileSettings(IConfiguration configuration)
+    {
+        var (file, run, all) = (SettingTable.KeptFile, SettingTable.KeptFilesOfRun, SettingTable.KeptFilesOfAll);
+        return new(new(file.Value(configuration), run.Value(configuration), all.Value(configuration)), (file.Variable, run.Variable, all.Variable));
     }
 
     private static IServiceCollection AddGrains(this IServiceCollection services, SiloSettings settings)

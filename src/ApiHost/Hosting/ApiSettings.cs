@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Installation.Keys;
-using Cavra.Actors.Queries;
 using Cavra.Actors.Silo.Hosting;
 using Cavra.Actors.Silo.Settings;
 
@@ -103,9 +102,6 @@ internal sealed record ApiSettings : ServerSettings
     /// <summary>How soon after a lost channel a worker's sessions may go to others, told to workers as their lease.</summary>
     public TimeSpan WorkerFailoverGrace { get; init; }
 
-    /// <summary>Bytes that the files may take which steps keep.</summary>
-    public KeptFileSettings KeptFiles { get; init; } = new(new KeptFileLimits(0, 0, 0));
-
     /// <summary>
     /// Whether an origin is this installation's own: the host that the request was sent to, or the public address, which a proxy may have replaced by
     /// another.
@@ -148,7 +144,6 @@ internal sealed record ApiSettings : ServerSettings
             WorkerHeartbeat = workers.Heartbeat,
             WorkerOfflineAfter = workers.OfflineAfter,
             WorkerFailoverGrace = workers.FailoverGrace,
-            KeptFiles = KeptFileSettings.Read(configuration),
         };
         var needsIssuer = settings.ConsoleClient is not null ? HostSettings.ConsoleClient
             : settings.AgentClients.IsEmpty ? null : HostSettings.AgentClients;

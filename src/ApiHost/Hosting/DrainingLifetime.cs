@@ -1,4 +1,5 @@
 using Cavra.Actors.WorkerAgent.Hosting;
+using Cavra.Actors.WorkerGateway;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 

@@ -4,17 +4,14 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.SignIn;
 using Cavra.Actors.ApiHost.Workers;
 using Cavra.Actors.Application.Clock;
-using Cavra.Actors.Application.Credentials;
-using Cavra.Actors.Application.Hosts.Certificates;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.OnCall;
-using Cavra.Actors.Silo.Hosting.Health;
 using Cavra.Actors.Subjects;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
-/// <summary>Adds the API or the in-process worker to the shared server host.</summary>
+/// <summary>Adds the API to the shared server host.</summary>
 internal static class HostBuilding
 {
     /// <summary>Adds the API's services and the worker port.</summary>
@@ -44,16 +41,6 @@ internal static class HostBuilding
         RouteMap.Map(app);
         // Nobody asks for it before the first worker comes, and its gauges are there from the start.
         _ = app.Services.GetRequiredService<CertificateWatch>();
-    }
-
-    /// <summary>Adds what runs steps in a host with the role <c>worker</c>.</summary>
-    public static void AddClusterWorker(WebApplicationBuilder builder)
-    {
-        builder.Services.AddCredentialLeases().AddLoginCertificates();
-        builder.Services.AddSingleton<AgentClients>().AddSingleton<SessionFiles>().AddSingleton<ClusterWorker>();
-        builder.Services.AddHostedService(s => s.GetRequiredService<ClusterWorker>());
-        builder.Services.AddSingleton(s => new ReadinessProbe("worker", _ => s.GetRequiredService<ClusterWorker>().CheckChannel()));
-        builder.Services.AddSingleton<IHostLifetime, DrainingLifetime>();
     }
 
     private static void AddIdentity(IServiceCollection services, ApiSettings settings)

@@ -37,6 +37,7 @@ using Cavra.Actors.Application;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Hosts.Certificates;
 using Cavra.Actors.Application.SampleData;
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Evidence.Bundles;
 using Cavra.Actors.Silo.Retention;
 
@@ -133,7 +134,7 @@ internal static class RouteMap
         .AddHostedService(s => s.GetRequiredService<PolledChannels>())
         .AddSingleton<AgentRoutes>()
         .AddHostedService<SampleRunbooks>()
-        .AddHostedService<InProcessEngine>();
+        .AddEngine();
 
     /// <summary>Maps them all.</summary>
     public static void Map(WebApplication app)

@@ -5,6 +5,7 @@ using Cavra.Actors.Silo.Hosting;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Notifications;
 using Cavra.Actors.Silo.Settings;
+using Cavra.Actors.WorkerGateway;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
@@ -86,7 +87,7 @@ internal sealed partial class RunningApi : IAsyncDisposable
     {
         var builder = host.CreateBuilder("cavra-worker");
         builder.Services.AddSingleton(settings);
-        HostBuilding.AddClusterWorker(builder);
+        builder.Services.AddWorkerRole();
         return host.StartWithoutApiAsync(builder);
     }
 

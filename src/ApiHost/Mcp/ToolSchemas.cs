@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 using System.Text.Json.Nodes;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Schemas;
 using Cavra.Actors.Runbooks.Schema;
 using ModelContextProtocol.Protocol;
 using ModelContextProtocol.Server;

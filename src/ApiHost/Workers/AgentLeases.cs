@@ -3,11 +3,11 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Hosts.Certificates;
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Leases;
 using Cavra.Actors.Credentials.Ssh;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks.Schema;
-using Cavra.Actors.WorkerAgent.Channel;
 
 namespace Cavra.Actors.ApiHost.Workers;
 

@@ -1,7 +1,7 @@
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
-using Cavra.Actors.ApiHost.Workers.Frames;
 using Cavra.Actors.ApiHost.Workers.Polling;
+using Cavra.Actors.Application.Workers.Frames;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
 

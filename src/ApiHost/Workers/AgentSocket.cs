@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Net.WebSockets;
 using System.Text.Encodings.Web;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.ApiHost.Workers;

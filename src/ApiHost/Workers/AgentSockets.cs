@@ -2,6 +2,7 @@ using System.Net.WebSockets;
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.ApiHost.Workers;
@@ -63,7 +64,7 @@ internal sealed class AgentSockets(
             }
 
             var wire = new AgentSocket(socket, link, batches);
-            var latency = new ChannelLatency(context, worker, link, settings.WorkerPing, time);
+            var latency = new ChannelLatency(context, link, settings.WorkerPing, time);
             await Task.WhenAll(wire.Run(lifetime.ApplicationStopping), latency.Run(link.Closed));
         }
         finally

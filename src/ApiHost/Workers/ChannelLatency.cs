@@ -1,8 +1,6 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
-using Cavra.Actors.Application.Operations;
-using Cavra.Actors.Workers;
-using Cavra.Actors.Workers.Channel;
+using Cavra.Actors.Application.Workers;
 using Microsoft.AspNetCore.Connections.Features;
 
 namespace Cavra.Actors.ApiHost.Workers;
@@ -11,7 +9,7 @@ namespace Cavra.Actors.ApiHost.Workers;
 /// Tells the worker's grain the channel's round trip, once a ping interval. The kernel measures it for the connection (TCP_INFO); a silent peer, one
 /// that has sent nothing, not even a pong, is not reported as alive.
 /// </summary>
-internal sealed class ChannelLatency(HttpContext context, IAgentPort worker, AgentLink link, TimeSpan interval, TimeProvider time)
+internal sealed class ChannelLatency(HttpContext context, AgentLink link, TimeSpan interval, TimeProvider time)
 {
     private const int TcpInfoOption = 11;
     private const int LastDataReceivedOffset = 52;
@@ -27,26 +25,13 @@ internal sealed class ChannelLatency(HttpContext context, IAgentPort worker, Age
         {
             do
             {
-                if (Measure(socket) is { } milliseconds) await Tell(worker, link, milliseconds);
+                if (Measure(socket) is { } milliseconds) await link.ReportAliveAsync(milliseconds);
             }
             while (await tick.WaitForNextTickAsync(closed));
         }
         catch (Exception e) when (e is OperationCanceledException or SocketException or ObjectDisposedException)
         {
             // The channel has ended, and its close reports why.
-        }
-    }
-
-    /// <summary>Tells the grain that the channel lives. A grain that began anew knows no channel: the worker is made to open another.</summary>
-    public static async Task Tell(IAgentPort worker, AgentLink link, int milliseconds)
-    {
-        try
-        {
-            if (!await worker.ChannelAlive(link.ChannelId, milliseconds)) await link.CloseSoon(ChannelEnds.Unknown);
-        }
-        catch (Exception e) when (Outage.Is(e))
-        {
-            // Told again with the next ping.
         }
     }
 

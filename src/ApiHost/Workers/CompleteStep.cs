@@ -1,6 +1,7 @@
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Workers.Frames;
+using Cavra.Actors.Application.Workers;
+using Cavra.Actors.Application.Workers.Frames;
 using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.ApiHost.Workers;

@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
@@ -40,7 +41,7 @@ internal sealed class Registrations(AgentClients clients, ApiSettings settings)
         using var body = await RequestBody.Object(context);
         if (body is null) return;
         var (said, named) = Registration(body);
-        var registration = said with { WorkerId = identity.Worker.Value, CertificateKey = identity.CertificateKey, Tenants = identity.Tenants };
+        var registration = identity.ApplyTo(said);
         if (!await body.IsGood(context) || !await identity.IsOwn(context, named)) return;
         var reply = await Grain(identity).Register(registration);
         if (reply.Refusal is { } refusal)

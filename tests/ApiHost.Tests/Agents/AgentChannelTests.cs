@@ -1,7 +1,7 @@
 using System.Net.WebSockets;
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Tests.Support;
-using Cavra.Actors.ApiHost.Workers.Frames;
+using Cavra.Actors.Application.Workers.Frames;
 
 namespace Cavra.Actors.ApiHost.Tests.Agents;
 

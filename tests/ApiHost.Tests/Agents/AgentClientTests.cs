@@ -1,5 +1,5 @@
 using System.Reflection;
-using Cavra.Actors.ApiHost.Workers;
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Documents;
@@ -25,7 +25,7 @@ public sealed class AgentClientTests
             asked.Add($"{wanted.Name} {arguments[0]}");
             return wanted == typeof(IExecutionSession) ? session : null;
         });
-        var client = new AgentClients(grains, new()).Of(new AgentIdentity(new WorkerId("worker-a"), [], "key"));
+        var client = new AgentClients(grains, new()).Of(new WorkerIdentity(new WorkerId("worker-a"), [], "key"));
 
         _ = client.Port;
         await client.Report(new SessionId(7), []);
@@ -44,9 +44,9 @@ public sealed class AgentClientTests
     [Fact]
     public void NothingElseBehindTheAgentPort_CanNameAGrain()
     {
-        var folder = Path.Combine(GeneratedDocument.Root, "src", "ApiHost", "Workers");
-        var naming = Directory
-            .GetFiles(folder, "*.cs", SearchOption.AllDirectories)
+        string[] folders = ["src/ApiHost/Workers", "src/Application/Workers", "src/WorkerGateway"];
+        var naming = folders
+            .SelectMany(folder => Directory.GetFiles(Path.Combine(GeneratedDocument.Root, folder), "*.cs", SearchOption.AllDirectories))
             .Where(f =>
                 File.ReadAllText(f) is var text
                 && (

@@ -1,4 +1,4 @@
-using Cavra.Actors.ApiHost.Workers;
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Tests.Support;
-using Cavra.Actors.ApiHost.Workers;
-using Cavra.Actors.ApiHost.Workers.Frames;
+using Cavra.Actors.Application.Workers;
+using Cavra.Actors.Application.Workers.Frames;
 using Cavra.Actors.Testing.Documents;
 using Json.Schema;
 

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Tests.Support;
-using Cavra.Actors.ApiHost.Workers;
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Testing.Documents;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;

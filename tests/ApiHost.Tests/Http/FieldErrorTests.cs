@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
-using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.ApiHost.Tests.Identity;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Schemas;
 using Cavra.Actors.Testing.Documents;
 
 namespace Cavra.Actors.ApiHost.Tests.Http;

@@ -32,7 +32,8 @@ public class DependencyTests
         ["Grains"] = [.. Core, "Grains.Abstractions", "Application"],
         ["Silo"] = [.. Libraries, "Grains.Abstractions", "Application", "Grains"],
         ["WorkerAgent"] = [.. Core, "Credentials", "Installation", "Telemetry"],
-        ["ApiHost"] = [.. Libraries, "Grains.Abstractions", "Application", "Silo", "WorkerAgent"],
+        ["WorkerGateway"] = [.. Core, "Grains.Abstractions", "Application", "WorkerAgent", "Credentials", "Installation"],
+        ["ApiHost"] = [.. Libraries, "Grains.Abstractions", "Application", "Silo", "WorkerAgent", "WorkerGateway"],
         ["Cli"] = [.. Core, "Credentials", "Evidence", "Installation"],
     };
 

@@ -4,8 +4,13 @@ namespace Cavra.Actors.Contracts.Architecture;
 public class GrainCodeTests
 {
     private static readonly string[] Projects = ["Grains", "Grains.Abstractions", "Application", "Core/Domain", "Core/Contracts", "Core/Assurance"];
+
+    // A worker's channel runs beside its connection, never in a grain.
     private static readonly IReadOnlyList<string> GrainCode =
-        [.. Projects.SelectMany(project => SourceTree.Files($"src/{project}")).Except(["src/Application/Policy/PolicyTrialRunner.cs"])];
+    [
+        .. Projects.SelectMany(project => SourceTree.Files($"src/{project}")).Except(["src/Application/Policy/PolicyTrialRunner.cs"])
+            .Where(file => !file.StartsWith("src/Application/Workers/AgentLink", StringComparison.Ordinal)),
+    ];
 
     [Fact]
     public void GrainCode_NeverLeavesItsScheduler() =>

@@ -1,5 +1,5 @@
 using Cavra.Actors.ApiHost.Http.Identity;
-using Cavra.Actors.ApiHost.Workers.Frames;
+using Cavra.Actors.Application.Workers.Frames;
 using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.ApiHost.Http.OpenApi;

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.Json.Schema;
 using System.Text.Json.Serialization.Metadata;
+using Cavra.Actors.Application.Schemas;
 
 namespace Cavra.Actors.ApiHost.Http.OpenApi;
 

@@ -1,4 +1,5 @@
 using Cavra.Actors.Application.Operations;
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
@@ -62,7 +63,7 @@ internal sealed class OpenPoll
         _silence.Change(_ping * PingsToForget, Timeout.InfiniteTimeSpan);
         if (_told != 0 && _time.GetElapsedTime(_told) < _ping) return;
         _told = _time.GetTimestamp();
-        await ChannelLatency.Tell(_client.Port, Channel.Link, ChannelLatency.RoundTrip(context));
+        await Channel.Link.ReportAliveAsync(ChannelLatency.RoundTrip(context));
     }
 
     private async Task End()

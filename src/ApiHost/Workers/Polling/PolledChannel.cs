@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.ApiHost.Workers.Polling;

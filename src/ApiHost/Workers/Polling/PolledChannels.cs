@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Workers.Channel;
 

@@ -1,13 +1,12 @@
-using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Wire;
-using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.Workers;
 
-namespace Cavra.Actors.ApiHost.Workers;
+namespace Cavra.Actors.Application.Workers;
 
 /// <summary>Files that pass between the store and the worker that has their session: inputs of its steps, and what these keep.</summary>
-internal sealed class SessionFiles(IInputFileStore given, IKeptFileStore kept, ApiSettings settings)
+public sealed class SessionFiles(IInputFileStore given, IKeptFileStore kept, KeptFileSettings settings)
 {
     private const string NotIts = "The session is not this worker's, or none of its steps keeps files.";
 
@@ -20,7 +19,7 @@ internal sealed class SessionFiles(IInputFileStore given, IKeptFileStore kept, A
     {
         if (await client.TenantOfKept(session) is not { } tenant) return (0, "", Refusal.Of("not_found", NotIts));
         var (run, all) = await kept.Used(tenant, session, cancellationToken);
-        var (bytes, variable) = settings.KeptFiles.Room(run, all);
+        var (bytes, variable) = settings.Room(run, all);
         return (bytes, variable, null);
     }
 
@@ -29,7 +28,7 @@ internal sealed class SessionFiles(IInputFileStore given, IKeptFileStore kept, A
     /// to come next, so that a worker which lost its connection goes on from there, at whatever host.
     /// </summary>
     public async Task<(KeptFileStand? Stand, Refusal? Refusal)> Keep(
-        AgentClient client, SessionId session, KeptFilePiece piece, CancellationToken cancellationToken)
+        AgentClient client, SessionId session, KeptFileChunk piece, CancellationToken cancellationToken)
     {
         if (!piece.Content.IsEmpty)
             return await kept.Add(session, piece.Sha256, client.Worker, piece.Offset, piece.Content, cancellationToken) is { } added
@@ -37,7 +36,7 @@ internal sealed class SessionFiles(IInputFileStore given, IKeptFileStore kept, A
                 : (null, Refusal.Of("not_found", "The worker has announced no such file."));
         if (await client.TenantOfKept(session) is not { } tenant) return (null, Refusal.Of("not_found", NotIts));
         var file = new KeptFileId(tenant, session, piece.Sha256);
-        if (await kept.Begin(file, piece.Size, client.Worker, settings.KeptFiles.Limits, cancellationToken) is not { } stand)
+        if (await kept.Begin(file, piece.Size, client.Worker, settings.Limits, cancellationToken) is not { } stand)
             return (null, Refusal.Of("files_full", $"There is no room for a kept file of {piece.Size} bytes."));
         if (stand.IsWhole || stand.Stored < piece.Size) return (stand, null);
         return await kept.Finish(file, cancellationToken)

@@ -1,13 +1,13 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Schemas;
 
-namespace Cavra.Actors.ApiHost.Workers.Frames;
+namespace Cavra.Actors.Application.Workers.Frames;
 
 /// <summary>Where a frame is wrong and what would be right there. Never what was sent, nor names that no frame has: either may be secret.</summary>
 /// <param name="Path">A JSON path such as <c>$.checks[0].name</c>.</param>
 /// <param name="Expected">What would be right, such as <c>an integer from 1 to 10000</c>.</param>
-internal sealed partial record FrameFault(string Path, string Expected)
+public sealed partial record FrameFault(string Path, string Expected)
 {
     private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false, MaxDepth = 32 };
 

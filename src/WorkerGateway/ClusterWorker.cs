@@ -1,24 +1,27 @@
-using Cavra.Actors.ApiHost.Workers;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Hosts.Certificates;
+using Cavra.Actors.Application.Workers;
+using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks.StepConnectors.Host;
-using Cavra.Actors.Silo.Hosting.Health;
-using Cavra.Actors.Silo.Settings;
 using Cavra.Actors.WorkerAgent.Assignments;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Hosting;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.ApiHost.Hosting;
+namespace Cavra.Actors.WorkerGateway;
 
 /// <summary>
 /// The worker of a host with the role <c>worker</c> (docs/guides/cluster.md). Its process is a client of the cluster, so it needs no agent port;
 /// dispatch treats it like any other worker.
 /// </summary>
-internal sealed partial class ClusterWorker(
+public sealed partial class ClusterWorker(
     AgentClients clients, CredentialLeases leases, LoginCertifier certifier,
-    SessionFiles files, ApiSettings settings, SiloSettings silo, IConfiguration configuration,
+    SessionFiles files, EngineHost host, WorkerTiming timing, RedactionRules redaction, IConfiguration configuration,
     PolicyDataSource policy, IHostApplicationLifetime lifetime, TimeProvider time, ILoggerFactory loggers) : IHostedService
 {
     private readonly ILogger _logger = loggers.CreateLogger<ClusterWorker>();
@@ -34,7 +37,7 @@ internal sealed partial class ClusterWorker(
         PrivateFile.CreateFolder(options.DataFolder);
         var key = PrivateFile.ReadOrCreate(Path.Combine(options.DataFolder, "identity"), static () => "cluster-" + Guid.NewGuid().ToString("N"));
         var server = new InProcessServer(
-            EngineKind.OfCluster(key), clients.OfEngine(options.Name), leases, certifier, files, settings, time, _logger);
+            EngineKind.OfCluster(key), clients.OfEngine(options.Name), leases, certifier, files, timing, redaction, time, _logger);
         _agent = await Agent.Start(options, server, new EvaluatedPolicy(policy), time, loggers);
         Started(options.Name, string.Join(',', _agent.Profiles));
         _ = EndWhenRefused(_agent);
@@ -45,7 +48,7 @@ internal sealed partial class ClusterWorker(
     public async Task Drain(CancellationToken cancellationToken)
     {
         if (_agent is not { } agent) return;
-        Draining(settings.Host);
+        Draining(host.Name);
         await agent.Drain(cancellationToken);
     }
 
@@ -55,12 +58,8 @@ internal sealed partial class ClusterWorker(
         if (Interlocked.Exchange(ref _agent, null) is { } agent) await agent.DisposeAsync();
     }
 
-    /// <summary>Says in <c>/readyz</c> that no session can reach this worker.</summary>
-    public async Task CheckChannel()
-    {
-        var view = await clients.OfEngine(settings.Host).Port.View();
-        if (view?.Transport is null) throw new NotReadyException("the worker has no channel to the cluster");
-    }
+    /// <summary>Returns whether runs can reach this worker.</summary>
+    public async Task<bool> HasChannelAsync() => (await clients.OfEngine(host.Name).Port.View())?.Transport is not null;
 
     private async Task EndWhenRefused(Agent agent)
     {
@@ -77,18 +76,13 @@ internal sealed partial class ClusterWorker(
 
     private AgentOptions Options()
     {
-        var options = AgentSettings.Read(configuration, settings.Host, Environment.CurrentDirectory);
+        var options = AgentSettings.Read(configuration, host.Name, Environment.CurrentDirectory);
         // Steps that see the machine could look for what makes its process a member of the cluster: key, password of the database.
         if (options.HostAccess != HostAccess.None)
             throw new AgentStartException(
                 "CAVRA_WORKER__HOST_ACCESS must be none for a host with the role worker; run a worker agent on that machine instead"
             );
-        return silo.Cluster.Tls is { } tls
-            ? options with
-            {
-                PrivatePaths = [.. options.PrivatePaths, tls.Certificate, tls.Key, tls.Authority],
-            }
-            : options;
+        return options with { PrivatePaths = [.. options.PrivatePaths, .. host.SecretFiles] };
     }
 
     [LoggerMessage(5315, LogLevel.Information, "Worker {WorkerId} runs as a client of the cluster; sandbox profiles: {Profiles}")]

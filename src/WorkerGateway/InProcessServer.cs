@@ -1,17 +1,20 @@
-using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Hosts.Certificates;
 using Cavra.Actors.Application.Operations;
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Leases;
+using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Redaction;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
+using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.ApiHost.Workers;
+namespace Cavra.Actors.WorkerGateway;
 
 /// <summary>
 /// The orchestrator as an engine sees it whose process calls the grains itself: the same frames and the same link as over the agent port, without a
@@ -23,7 +26,8 @@ internal sealed class InProcessServer(
     CredentialLeases leases,
     LoginCertifier certifier,
     SessionFiles files,
-    ApiSettings settings,
+    WorkerTiming timing,
+    RedactionRules redaction,
     TimeProvider time,
     ILogger logger
 ) : IAgentServer
@@ -41,7 +45,7 @@ internal sealed class InProcessServer(
         var own = registration with { WorkerId = client.Worker.Value, InProcess = kind.IsInsideHost, CertificateKey = kind.Key, Tenants = [] };
         Refuse(await Call(() => Grain.Register(own)));
         // The sessions of an engine inside the host do not go to others.
-        return new AgentTiming(settings.WorkerHeartbeat, settings.WorkerOfflineAfter, kind.IsInsideHost ? null : settings.WorkerFailoverGrace);
+        return new AgentTiming(timing.Heartbeat, timing.OfflineAfter, kind.IsInsideHost ? null : timing.FailoverGrace);
     }
 
     /// <inheritdoc/>
@@ -50,7 +54,7 @@ internal sealed class InProcessServer(
     /// <inheritdoc/>
     public async Task<IAgentLink> Connect(CancellationToken cancellationToken)
     {
-        var link = new AgentLink(client, Guid.NewGuid().ToString("N"), time, settings.Redaction, logger);
+        var link = new AgentLink(client, Guid.NewGuid().ToString("N"), time, redaction, logger);
         var reference = client.Refer(link);
         try
         {
@@ -102,7 +106,8 @@ internal sealed class InProcessServer(
     /// <inheritdoc/>
     public async Task<KeptFileStand> KeepFile(SessionId session, KeptFilePiece piece, CancellationToken cancellationToken)
     {
-        var (stand, refusal) = await Call(() => files.Keep(client, session, piece, cancellationToken));
+        var chunk = new KeptFileChunk(piece.Sha256, piece.Size, piece.Offset, piece.Content);
+        var (stand, refusal) = await Call(() => files.Keep(client, session, chunk, cancellationToken));
         return stand ?? throw new AgentServerException(refusal!.Code, refusal.Detail);
     }
 
@@ -118,14 +123,14 @@ internal sealed class InProcessServer(
 
     private async Task Ping(AgentLink link)
     {
-        using var tick = new PeriodicTimer(settings.WorkerPing, time);
+        using var tick = new PeriodicTimer(timing.Ping, time);
         var roundTrip = 0;
         try
         {
             while (await tick.WaitForNextTickAsync(link.Closed))
             {
                 var asked = time.GetTimestamp();
-                await ChannelLatency.Tell(Grain, link, roundTrip);
+                await link.ReportAliveAsync(roundTrip);
                 if (!kind.IsInsideHost) roundTrip = (int)time.GetElapsedTime(asked).TotalMilliseconds;
             }
         }

@@ -1,10 +1,9 @@
-using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.ApiHost.Workers;
+namespace Cavra.Actors.Application.Workers;
 
 /// <summary>
 /// One worker's way into the cluster. It was made from the worker's certificate and can name nothing but that worker's grain, and sessions to report
@@ -13,7 +12,7 @@ namespace Cavra.Actors.ApiHost.Workers;
 /// <param name="grains">The cluster; nobody else in this folder has it.</param>
 /// <param name="local">Channels that end in this process.</param>
 /// <param name="worker">By the certificate, or the engine inside this host.</param>
-internal sealed class AgentClient(IGrainFactory grains, LocalChannels local, WorkerId worker)
+public sealed class AgentClient(IGrainFactory grains, LocalChannels local, WorkerId worker)
 {
     // Making a reference costs as much as a call by it. By the last digits of their numbers: sessions of one moment have neighbouring ones.
     private readonly Reported?[] _reported = new Reported?[128];
@@ -67,10 +66,10 @@ internal sealed class AgentClient(IGrainFactory grains, LocalChannels local, Wor
 }
 
 /// <summary>Makes the clients of workers.</summary>
-internal sealed class AgentClients(IGrainFactory grains, LocalChannels local)
+public sealed class AgentClients(IGrainFactory grains, LocalChannels local)
 {
     /// <summary>That of a connection.</summary>
-    public AgentClient Of(AgentIdentity identity) => new(grains, local, identity.Worker);
+    public AgentClient Of(WorkerIdentity identity) => new(grains, local, identity.Worker);
 
     /// <summary>That of the engine in this process.</summary>
     public AgentClient OfEngine(string name) => new(grains, local, new WorkerId(name));

@@ -2,13 +2,13 @@ using System.Reflection;
 using System.Xml.Linq;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.ApiHost.Http.OpenApi;
+namespace Cavra.Actors.Application.Schemas;
 
 /// <summary>
 /// What the wire types' own documentation says of them and their members, for schemas and pages. The compiler writes it beside each library;
 /// without that file schemas have no descriptions.
 /// </summary>
-internal static class WireWords
+public static class WireWords
 {
     private static readonly Lazy<Dictionary<string, XElement>> Members = new(Load);
 

@@ -1,4 +1,6 @@
-namespace Cavra.Actors.ApiHost.Workers;
+using Microsoft.Extensions.Logging;
+
+namespace Cavra.Actors.WorkerGateway;
 
 internal sealed partial class InProcessEngine
 {

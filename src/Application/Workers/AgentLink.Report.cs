@@ -3,13 +3,26 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.ApiHost.Workers;
+namespace Cavra.Actors.Application.Workers;
 
-internal sealed partial class AgentLink
+public sealed partial class AgentLink
 {
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LastRetry = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryBound = TimeSpan.FromSeconds(60);
+
+    /// <summary>Tells the worker's grain that the channel is alive. Closes the link if a new activation of the grain does not know it.</summary>
+    public async Task ReportAliveAsync(int roundTripMs)
+    {
+        try
+        {
+            if (!await _client.Port.ChannelAlive(ChannelId, roundTripMs)) await CloseSoon(ChannelEnds.Unknown);
+        }
+        catch (Exception e) when (Outage.Is(e))
+        {
+            // The next ping retries.
+        }
+    }
 
     // An outage is waited out, for what is not acknowledged only comes again after a reconnect; default when it lasts too long.
     private async Task<ImmutableArray<FrameReceipt>> Report(SessionId session, ImmutableArray<SessionFrame> batch)

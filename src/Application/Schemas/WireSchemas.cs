@@ -4,10 +4,10 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Http.OpenApi;
+namespace Cavra.Actors.Application.Schemas;
 
 /// <summary>JSON Schemas of wire types, from the same metadata that writes them.</summary>
-internal static class WireSchemas
+public static class WireSchemas
 {
     /// <summary>The name of a type's schema: <c>Page&lt;SessionView&gt;</c> is <c>SessionViewPage</c>.</summary>
     public static string NameOf(Type type) =>
@@ -22,7 +22,7 @@ internal static class WireSchemas
     };
 
     /// <summary>Corrects what the exporter says of types that write themselves.</summary>
-    internal static JsonNode Transform(JsonSchemaExporterContext context, JsonNode schema)
+    public static JsonNode Transform(JsonSchemaExporterContext context, JsonNode schema)
     {
         var type = context.TypeInfo.Type;
         if (Own(Nullable.GetUnderlyingType(type) ?? type, Nullable.GetUnderlyingType(type) is not null) is { } own) return own;

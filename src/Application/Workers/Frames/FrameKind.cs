@@ -1,10 +1,9 @@
 using System.Collections.Frozen;
-using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Runbooks.StepData;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.ApiHost.Workers.Frames;
+namespace Cavra.Actors.Application.Workers.Frames;
 
 /// <summary>
 /// A kind of frame: which way it goes, and what may stand in it. Schemas, checks and docs/reference/agent-protocol.md come from this table.
@@ -14,7 +13,7 @@ namespace Cavra.Actors.ApiHost.Workers.Frames;
 /// <param name="GoesUp">From worker to orchestrator.</param>
 /// <param name="GoesDown">From orchestrator to worker.</param>
 /// <param name="Bounds">Bounds of its members.</param>
-internal sealed record FrameKind(Type Type, bool GoesUp, bool GoesDown, IBounds Bounds)
+public sealed record FrameKind(Type Type, bool GoesUp, bool GoesDown, IBounds Bounds)
 {
     /// <summary>Most bytes of text in an output frame.</summary>
     public const int MaxData = 32 * 1024;
@@ -46,7 +45,7 @@ internal sealed record FrameKind(Type Type, bool GoesUp, bool GoesDown, IBounds 
 
     /// <summary>Its <c>type</c> on the wire.</summary>
     public string Name { get; } =
-        (string)Wire<AgentFrame>.Info.PolymorphismOptions!.DerivedTypes.Single(d => d.DerivedType == Type).TypeDiscriminator!;
+        (string)FrameJson.TypeInfo.PolymorphismOptions!.DerivedTypes.Single(d => d.DerivedType == Type).TypeDiscriminator!;
 
     /// <summary>The kind of a frame.</summary>
     public static FrameKind Of(AgentFrame frame) => ByType[frame.GetType()];

@@ -1,15 +1,20 @@
-using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Hosts.Certificates;
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Credentials.Vault;
+using Cavra.Actors.Domain.Workers;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Assignments;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Hosting;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.ApiHost.Workers;
+namespace Cavra.Actors.WorkerGateway;
 
 /// <summary>
 /// The engine inside the host: runs the sessions that start while <c>worker_orchestration.enabled</c> is off, in the same sandbox and with the same
@@ -17,11 +22,11 @@ namespace Cavra.Actors.ApiHost.Workers;
 /// </summary>
 internal sealed partial class InProcessEngine(
     AgentClients clients, CredentialLeases leases, LoginCertifier certifier,
-    SessionFiles files, ApiSettings settings, IConfiguration configuration, PolicyDataSource policy, TimeProvider time,
-    ILoggerFactory loggers) : BackgroundService
+    SessionFiles files, EngineHost host, WorkerTiming timing, RedactionRules redaction, IConfiguration configuration,
+    PolicyDataSource policy, TimeProvider time, ILoggerFactory loggers) : BackgroundService
 {
     /// <summary>The engine's name among workers; no certificate may carry it. Each host of a cluster has an engine of its own.</summary>
-    private readonly string _name = settings.Host == DataDirectory.DefaultHost ? "in-process" : "in-process-" + settings.Host;
+    private readonly string _name = host.Name == DataDirectory.DefaultHost ? "in-process" : "in-process-" + host.Name;
 
     private const int Concurrency = 256;
     private readonly ILogger _logger = loggers.CreateLogger<InProcessEngine>();
@@ -31,7 +36,8 @@ internal sealed partial class InProcessEngine(
     {
         try
         {
-            var server = new InProcessServer(EngineKind.InsideHost, clients.OfEngine(_name), leases, certifier, files, settings, time, _logger);
+            var server = new InProcessServer(
+                EngineKind.InsideHost, clients.OfEngine(_name), leases, certifier, files, timing, redaction, time, _logger);
             await using var agent = await Agent.Start(
                 Options(),
                 server,
@@ -70,18 +76,18 @@ internal sealed partial class InProcessEngine(
         new()
         {
             Name = _name,
-            DataFolder = Path.Combine(settings.Data.Worker(_name), "data"),
+            DataFolder = Path.Combine(host.Data.Worker(_name), "data"),
             Capabilities = ["shell", "postgres", "openssl"],
             Environments = [TargetEnvironment.Dev, TargetEnvironment.Staging, TargetEnvironment.Prod],
             MaxConcurrency = Concurrency,
-            Redaction = settings.Redaction,
+            Redaction = redaction,
             MacAssumed = configuration["SANDBOX:MAC"] == "available",
             Vault = Vault(),
             StepUserId = int.TryParse(configuration["SANDBOX:UID"], NumberStyles.None, CultureInfo.InvariantCulture, out var user)
                 ? user
                 : AgentOptions.Default.StepUserId,
             NetworkAllow = configuration["SANDBOX:NETWORK_ALLOW"] ?? "",
-            PrivatePaths = settings.KeyFile is { } key ? [.. settings.Data.PrivatePaths, key] : [.. settings.Data.PrivatePaths],
-            NoopExecutor = settings.IsDevelopment && bool.TryParse(configuration["BENCH_NOOP_EXECUTOR"], out var noop) && noop,
+            PrivatePaths = [.. host.Data.PrivatePaths, .. host.SecretFiles],
+            NoopExecutor = host.IsDevelopment && bool.TryParse(configuration["BENCH_NOOP_EXECUTOR"], out var noop) && noop,
         };
 }

@@ -1,11 +1,9 @@
 using System.Buffers;
 using System.Buffers.Text;
-using Cavra.Actors.Credentials;
-using Cavra.Actors.Credentials.Leases;
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.WorkerAgent.Channel;
+namespace Cavra.Actors.Credentials.Leases;
 
 /// <summary>
 /// The answer to a worker's request for credentials, as JSON. It is written and read here, both without a managed copy of a value: values are base64

@@ -1,8 +1,9 @@
 using System.Reflection;
 using System.Text.Json.Nodes;
 using System.Text.Json.Schema;
+using Cavra.Actors.Wire;
 
-namespace Cavra.Actors.ApiHost.Http.OpenApi;
+namespace Cavra.Actors.Application.Schemas;
 
 /// <summary>
 /// A wire type's schema as a document of its own: required is what the reader asks for, and a type that stands in several places is written out
@@ -14,7 +15,7 @@ internal static class WholeSchema
     /// <param name="words">What is said of its members, if anything.</param>
     public static JsonObject Of(Type type, Func<MemberInfo, string?>? words)
     {
-        var schema = ApiJson.Options.GetJsonSchemaAsNode(type, new JsonSchemaExporterOptions
+        var schema = WireJson.Options.GetJsonSchemaAsNode(type, new JsonSchemaExporterOptions
         {
             TreatNullObliviousAsNonNullable = true,
             TransformSchemaNode = (context, node) => Describe(context, WireSchemas.Transform(context, node), words),

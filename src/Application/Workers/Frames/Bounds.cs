@@ -1,10 +1,10 @@
 using System.Text.Json.Nodes;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Schemas;
 
-namespace Cavra.Actors.ApiHost.Workers.Frames;
+namespace Cavra.Actors.Application.Workers.Frames;
 
 /// <summary>What the members of a type may be: the one source for checking a value and for its schema.</summary>
-internal interface IBounds
+public interface IBounds
 {
     /// <summary>The path of the first wrong member, such as <c>hosts[3].name</c>; null when all are right.</summary>
     string? Fault(object value);

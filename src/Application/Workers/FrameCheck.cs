@@ -1,11 +1,10 @@
-using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Workers.Frames;
+using Cavra.Actors.Application.Workers.Frames;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.ApiHost.Workers;
+namespace Cavra.Actors.Application.Workers;
 
 /// <summary>Reads and bounds what workers send: input like any other. Unknown fields are ignored, unknown words refused.</summary>
-internal static class FrameCheck
+public static class FrameCheck
 {
     /// <summary>Most bytes of one frame: 32 KiB of data, every character escaped, and the rest.</summary>
     public const int MaxFrameBytes = 256 * 1024;
@@ -19,7 +18,7 @@ internal static class FrameCheck
         if (utf8.Length > MaxFrameBytes) return (null, new("$", $"a frame of at most {MaxFrameBytes} bytes"), null);
         try
         {
-            if (JsonSerializer.Deserialize(utf8, Wire<AgentFrame>.Info) is not { } frame) return (null, new("$", "an object"), null);
+            if (JsonSerializer.Deserialize(utf8, FrameJson.TypeInfo) is not { } frame) return (null, new("$", "an object"), null);
             return Fault(frame) is { } fault ? (null, fault, Bounded(frame.MessageId)) : (Clean(frame), null, frame.MessageId);
         }
         catch (Exception e) when (e is JsonException or NotSupportedException or InvalidOperationException)

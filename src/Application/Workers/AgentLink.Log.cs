@@ -1,6 +1,8 @@
-namespace Cavra.Actors.ApiHost.Workers;
+using Microsoft.Extensions.Logging;
 
-internal sealed partial class AgentLink
+namespace Cavra.Actors.Application.Workers;
+
+public sealed partial class AgentLink
 {
     [LoggerMessage(5301, LogLevel.Warning, "Worker {WorkerId} sent a frame that was refused: {Reason}")]
     private partial void Refused(string workerId, string reason);

@@ -1,9 +1,9 @@
 using System.Text.Json.Nodes;
 
-namespace Cavra.Actors.ApiHost.Http.OpenApi;
+namespace Cavra.Actors.Application.Schemas;
 
 /// <summary>A schema in a few words, for errors and tables: <c>an integer from 1 to 10000</c>.</summary>
-internal static class SchemaWords
+public static class SchemaWords
 {
     /// <summary>Keyword for text that is bounded by its size in UTF-8; validators pass over it.</summary>
     public const string MaxBytes = "x-max-bytes";

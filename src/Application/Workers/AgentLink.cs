@@ -1,19 +1,20 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Threading.Channels;
-using Cavra.Actors.ApiHost.Workers.Frames;
+using Cavra.Actors.Application.Workers.Frames;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
+using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.ApiHost.Workers;
+namespace Cavra.Actors.Application.Workers;
 
 /// <summary>
 /// One worker's channel without its wire: reports frames to their sessions (of one session in order, of several side by side), collects
 /// acknowledgements, and takes what goes down. The WebSocket and the engine inside the host are its two wires.
 /// </summary>
-internal sealed partial class AgentLink : IAgentChannel, IDisposable
+public sealed partial class AgentLink : IAgentChannel, IDisposable
 {
     /// <summary>Frames that may wait to go down; one more closes the channel, the worker resends and is resent to after its reconnect.</summary>
     public const int DownLimit = 4096;

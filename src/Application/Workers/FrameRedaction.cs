@@ -3,13 +3,13 @@ using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.ApiHost.Workers;
+namespace Cavra.Actors.Application.Workers;
 
 /// <summary>
 /// Redacts what workers send before it is stored: they have done so with the values that they leased, this is the second wall against a worker that
 /// did not. Of one channel; used by one thread at a time.
 /// </summary>
-internal sealed class FrameRedaction(RedactionRules rules) : IDisposable
+public sealed class FrameRedaction(RedactionRules rules) : IDisposable
 {
     /// <summary>Runs whose output is followed over their frames; beyond it all begin anew.</summary>
     private const int MaxRuns = 256;

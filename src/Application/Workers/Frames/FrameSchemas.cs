@@ -1,13 +1,13 @@
 using System.Collections.Frozen;
 using System.Reflection;
 using System.Text.Json.Nodes;
-using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Schemas;
 using Cavra.Actors.Workers.Channel;
 
-namespace Cavra.Actors.ApiHost.Workers.Frames;
+namespace Cavra.Actors.Application.Workers.Frames;
 
 /// <summary>The JSON Schema of each frame, from the record that it is read into, the bounds by which it is checked, and its comments.</summary>
-internal static class FrameSchemas
+public static class FrameSchemas
 {
     /// <summary>Where they are served; the frame's name and <see cref="Ending"/> follow.</summary>
     public const string Folder = "/schemas/agent/";

@@ -1,6 +1,6 @@
 using Cavra.Actors.Sessions;
 
-namespace Cavra.Actors.ApiHost.Workers;
+namespace Cavra.Actors.WorkerGateway;
 
 /// <summary>What an engine is to the orchestrator when its process calls the grains itself.</summary>
 /// <param name="Transport">How sessions reach it.</param>

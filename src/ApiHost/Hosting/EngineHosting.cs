@@ -1,0 +1,36 @@
+using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.Application.Hosts.Certificates;
+using Cavra.Actors.Application.Workers;
+using Cavra.Actors.Silo.Hosting.Health;
+using Cavra.Actors.Silo.Settings;
+using Cavra.Actors.WorkerGateway;
+
+namespace Cavra.Actors.ApiHost.Hosting;
+
+/// <summary>Connects the workers of <c>WorkerGateway</c> to this program's settings, health checks and signals.</summary>
+internal static class EngineHosting
+{
+    /// <summary>Adds the engine that runs steps while worker orchestration is turned off.</summary>
+    public static IServiceCollection AddEngine(this IServiceCollection services) => services.AddSingleton(DescribeHost).AddInProcessEngine();
+
+    /// <summary>Adds everything that the role <c>worker</c> needs.</summary>
+    public static void AddWorkerRole(this IServiceCollection services)
+    {
+        services.AddCredentialLeases().AddLoginCertificates();
+        services.AddSingleton<AgentClients>().AddSingleton<SessionFiles>().AddSingleton(DescribeHost).AddClusterWorker();
+        services.AddSingleton(s => new ReadinessProbe("worker", _ => CheckChannelAsync(s.GetRequiredService<ClusterWorker>())));
+        services.AddSingleton<IHostLifetime, DrainingLifetime>();
+    }
+
+    private static async Task CheckChannelAsync(ClusterWorker worker)
+    {
+        if (!await worker.HasChannelAsync()) throw new NotReadyException("the worker has no channel to the cluster");
+    }
+
+    private static EngineHost DescribeHost(IServiceProvider services)
+    {
+        var (settings, tls) = (services.GetRequiredService<ApiSettings>(), services.GetRequiredService<SiloSettings>().Cluster.Tls);
+        string?[] secrets = [settings.KeyFile, tls?.Certificate, tls?.Key, tls?.Authority];
+        return new EngineHost(settings.Host, settings.Data, [.. secrets.OfType<string>().Select(Path.GetFullPath)], settings.IsDevelopment);
+    }
+}
