@@ -61,7 +61,7 @@ internal sealed class AtRest : IScenario
         const string Script = """
             set -e; rm -rf artifacts/rest; ./cavra package --output artifacts/rest --only tarball --architecture "$1" >&2; cd artifacts/rest
             tar -xzf ./*.tar.gz --strip-components 1
-            for project in ApiHost WorkerAgent; do mkdir "$project"; ln -s ../lib "$project/$2"; done
+            for project in ApiHost Silo WorkerAgent; do mkdir "$project"; ln -s ../lib "$project/$2"; done
             """;
         var processor = RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "arm64" : "x64";
         using var package = Process.Start(

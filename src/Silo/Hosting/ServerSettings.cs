@@ -72,7 +72,8 @@ public record ServerSettings
         };
         return settings.ClockOffset == TimeSpan.Zero || settings.IsDevelopment
             ? settings
-            : throw new SettingException("CAVRA_CLOCK_OFFSET", "shifts the clock and is for the development issuer only; CAVRA_JWKS names a real one");
+            : throw new SettingException(
+                "CAVRA_CLOCK_OFFSET", "shifts the clock and is for the development issuer only; CAVRA_JWKS names a real one");
     }
 
     /// <summary>Creates the contents of <see cref="DevFile"/>, without a worker port or tokens.</summary>
@@ -92,6 +93,10 @@ public record ServerSettings
         Tokens = ImmutableSortedDictionary<string, string>.Empty,
     };
 
+    /// <summary>Creates a valid process name from a prefix and the name of this machine.</summary>
+    internal static string CreateName(string prefix) =>
+        string.Concat((prefix + Environment.MachineName).ToLowerInvariant().Select(c => char.IsAsciiLetterOrDigit(c) ? c : '-').Take(MaxNameLength));
+
     private static IEnumerable<Listener> ListOptionalListeners(ClusterSettings cluster, IPEndPoint? metrics)
     {
         if (metrics is not null) yield return new(metrics, ServerSettingTable.MetricsAddress, ServerSettingTable.MetricsAddress);
@@ -103,9 +108,7 @@ public record ServerSettings
     private static string ReadName(IConfiguration configuration, ClusterSettings cluster)
     {
         if (ServerSettingTable.Host.Text(configuration) is not { } name)
-            return cluster.IsShared
-                ? string.Concat(Environment.MachineName.ToLowerInvariant().Select(c => char.IsAsciiLetterOrDigit(c) ? c : '-'))
-                : DataDirectory.DefaultHost;
+            return cluster.IsShared ? CreateName(prefix: "") : DataDirectory.DefaultHost;
         return name.Length <= MaxNameLength && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-')
             ? name
             : throw ServerSettingTable.Host.Wrong(name);

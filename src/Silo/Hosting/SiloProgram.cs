@@ -46,7 +46,8 @@ public static class SiloProgram
         try
         {
             var configuration = ServerConfiguration.Load(arguments);
-            SelectRole(configuration);
+            ApplyDefaults(configuration);
+            ValidateRole(configuration);
             settings = ServerSettings.Read(configuration, Environment.CurrentDirectory);
             await RunRoleAsync(settings, configuration, Name);
             return 0;
@@ -79,16 +80,27 @@ public static class SiloProgram
         await host.WaitForShutdownAsync();
     }
 
-    private static void SelectRole(IConfiguration configuration)
+    private static void ApplyDefaults(IConfiguration configuration)
+    {
+        SetDefault(SettingTable.ClusterRole, "silo");
+        // An API host on the same machine may share the data directory. Its default name is the machine's name.
+        if (SettingTable.ClusterRole.Value(configuration) == ClusterRole.Silo)
+            SetDefault(ServerSettingTable.Host, ServerSettings.CreateName("silo-"));
+
+        void SetDefault(Setting setting, string value)
+        {
+            if (string.IsNullOrWhiteSpace(configuration[setting.Key])) configuration[setting.Key] = value;
+        }
+    }
+
+    private static void ValidateRole(IConfiguration configuration)
     {
         var setting = SettingTable.ClusterRole;
-        if (string.IsNullOrWhiteSpace(configuration[setting.Key])) configuration[setting.Key] = "silo";
         var role = setting.Value(configuration);
         if (SupportsRole(role)) return;
-        var program = role == ClusterRole.Worker
-            ? "Run cavra-worker, or cavra-host (Cavra.Actors.ApiHost, image cavra-engine) with this role"
-            : "Run cavra-host (Cavra.Actors.ApiHost) for this role";
-        throw new SettingException(
-            setting.Variable, $"is '{setting.Text(configuration)}', but {Name} supports only 'silo' and 'database'. {program}, or unset the variable.");
+        var remedy = role == ClusterRole.Worker
+            ? "To run steps, start a worker (cavra-worker), or the API host program (Cavra.Actors.ApiHost) with this role."
+            : "For this role, start the API host (the cavra-host service or image, or Cavra.Actors.ApiHost).";
+        throw new SettingException(setting.Variable, $"is '{setting.Text(configuration)}', but {Name} supports only 'silo' and 'database'. {remedy}");
     }
 }

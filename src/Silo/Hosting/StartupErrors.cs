@@ -27,24 +27,28 @@ public static class StartupErrors
         _ => null,
     };
 
-    private static string ExplainPortInUse(Exception error, ImmutableArray<Listener> listeners) =>
-        listeners.FirstOrDefault(l => error.Message.Contains($":{l.EndPoint.Port}:", StringComparison.Ordinal)) is { } listener
-            ? $"port {listener.EndPoint.Port} on {listener.EndPoint.Address} is in use. "
-                + $"Stop what listens there, or choose another port with {listener.PortSetting.Variable} (0 takes a free one)."
-            : error.Message;
+    private static string ExplainPortInUse(Exception error, ImmutableArray<Listener> listeners)
+    {
+        // Kestrel names the address in its message. Orleans does not, so every configured port is a candidate.
+        var named = listeners.Where(l => error.Message.Contains($":{l.EndPoint.Port}:", StringComparison.Ordinal)).ToList();
+        var candidates = named.Count > 0 ? named : [.. listeners.Where(l => l.EndPoint.Port != 0)];
+        if (candidates.Count == 0) return error.Message;
+        return $"port {Join(candidates, l => l.EndPoint.Port)} on {Join(candidates, l => l.EndPoint.Address)} is in use. "
+            + $"Stop what listens there, or choose another port with {Join(candidates, l => l.PortSetting.Variable)} (0 takes a free one).";
+    }
 
     // The exception does not identify the listener, so the message lists all of them.
-    private static string ExplainBindFailure(SocketException error, ImmutableArray<Listener> listeners)
+    private static string ExplainBindFailure(SocketException error, ImmutableArray<Listener> listeners) => error.SocketErrorCode switch
     {
-        string List(Func<Listener, object> select) => string.Join(" or ", listeners.Select(select).Distinct());
-        return error.SocketErrorCode switch
-        {
-            SocketError.AccessDenied =>
-                $"not allowed to listen on port {List(l => l.EndPoint.Port)}: ports below 1024 need privileges. "
-                + $"Choose another port with {List(l => l.PortSetting.Variable)}.",
-            SocketError.AddressNotAvailable =>
-                $"{List(l => l.EndPoint.Address)} is not an address of this machine. Correct {List(l => l.AddressSetting.Variable)}.",
-            _ => $"cannot listen on {List(l => l.EndPoint)}: {error.Message}. Check {List(l => l.PortSetting.Variable)}.",
-        };
-    }
+        SocketError.AccessDenied =>
+            $"not allowed to listen on port {Join(listeners, l => l.EndPoint.Port)}: ports below 1024 need privileges. "
+            + $"Choose another port with {Join(listeners, l => l.PortSetting.Variable)}.",
+        SocketError.AddressNotAvailable =>
+            $"{Join(listeners, l => l.EndPoint.Address)} is not an address of this machine. "
+            + $"Correct {Join(listeners, l => l.AddressSetting.Variable)}.",
+        _ => $"cannot listen on {Join(listeners, l => l.EndPoint)}: {error.Message}. Check {Join(listeners, l => l.PortSetting.Variable)}.",
+    };
+
+    private static string Join(IEnumerable<Listener> listeners, Func<Listener, object> select) =>
+        string.Join(" or ", listeners.Select(select).Distinct());
 }

@@ -10,7 +10,8 @@ public static class ServerSettingTable
     public static readonly Setting Data = new("DATA", DataDirectory.DefaultName, "a path",
         "The data directory: private PostgreSQL, keys, journals, dev.json.");
     public static readonly Setting Host = new("HOST", "", "1 to 64 small letters, digits and -",
-        "Name of this process: its log is NAME.log, its dev.json dev-NAME.json. Default: api, in a cluster the machine's name.");
+        "Name of this process: its log is NAME.log, its dev.json dev-NAME.json. "
+            + "Default: api, in a cluster the machine's name; cavra-silo: silo-MACHINE.");
     public static readonly Setting<IPAddress> ApiAddress = Setting.Address("API_ADDRESS", "an IP address of this machine; 0.0.0.0 for all of them",
         "Where the API listens, with plain HTTP. For other machines use a proxy that ends TLS, and your own issuer (CAVRA_JWKS).");
     public static readonly Setting<int> ApiPort = Setting.Number("API_PORT", 8080, 0, 65535,

@@ -102,7 +102,7 @@ public static class SettingTable
     public static readonly Setting ClusterRedis = new("CLUSTER:REDIS", "", "a Redis connection string such as redis:6379,ssl=true",
         "For membership redis. Put a password into the file of --config, mode 0600.");
     public static readonly Setting<ClusterRole> ClusterRole = Setting.OneOf("CLUSTER:ROLE", Settings.ClusterRole.Both,
-        "What this process does (docs/guides/cluster.md).");
+        "What this process does (docs/guides/cluster.md). cavra-silo defaults to silo and also accepts database.");
     public static readonly Setting ClusterId = new("CLUSTER:ID", "cavra", "1 to 100 letters, digits, - and _", "Name of the cluster.");
     public static readonly Setting<IPAddress> ClusterAddress = Setting.Address("CLUSTER:ADDRESS", "an IP address of this machine",
         "The silo's address for other silos and clients.");

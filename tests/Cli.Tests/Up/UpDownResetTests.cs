@@ -207,6 +207,24 @@ public sealed class UpDownResetTests
         cli.Out.ShouldContain("stopped 1 process(es)");
     }
 
+    [Fact]
+    public async Task Down_AfterAKilledCluster_StopsItsSilo()
+    {
+        using var cli = new CliRun();
+        var data = new DataDirectory(Path.Combine(cli.Folder, "cluster"));
+        PrivateFile.CreateFolder(data.Logs);
+        string[] arguments = ["-c", "exec 2>\"$0\"; echo started; read line", Path.Combine(data.Logs, "silo-1.err"), "Cavra.Actors.Silo"];
+        using var silo = Process.Start(
+            new ProcessStartInfo("/bin/sh", arguments) { UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true })!;
+        await silo.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(30));
+        new PidsFile { Hosts = [silo.Id] }.Write(data.PidsFile);
+
+        (await cli.With("CAVRA_DATA", data.Root).RunAsync("down")).ShouldBe(0, cli.Error);
+
+        cli.Out.ShouldContain($"stopping silo (process {silo.Id})");
+        await silo.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(30));
+    }
+
     private static DevFile DevFileOf(DataDirectory data, string address) => new()
     {
         Api = address,

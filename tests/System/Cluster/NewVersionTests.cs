@@ -111,7 +111,8 @@ public sealed class NewVersionTests : IDisposable
                 File.Copy(file, Path.Combine(cli, Path.GetFileName(file)));
         }
 
-        foreach (var program in new[] { "ApiHost", "WorkerAgent" })
+        // Older builds have no silo program: their supervisor starts the API host with the silo role.
+        foreach (var program in new[] { "ApiHost", "Silo", "WorkerAgent" }.Where(name => Directory.Exists(Path.Combine(build, name))))
         {
             var link = Path.Combine(_programs, program);
             if (Directory.Exists(link)) Directory.Delete(link);

@@ -17,6 +17,20 @@ public sealed class TwoHostsTests(ClusterOfProcesses cluster)
         """;
 
     [Fact]
+    public async Task ClusterUp_StartsSiloPrograms_WhichServeARunThroughTheApiHosts()
+    {
+        await Put(Runbook);
+        using var client = new SessionClient(cluster.Running.Client);
+        var session = await client.Start("TWO-SILO", "rb-two-hosts", "dev-flex");
+        await client.FollowTo(session, "approval.requested");
+        await client.Approve(session, 1);
+
+        (await client.FollowToEnd(session))[^1]["event"]!.ToString().ShouldBe("session.completed");
+        foreach (var (name, program) in new[] { ("silo-1", "Silo"), ("silo-2", "Silo"), ("database", "Silo"), ("api", "ApiHost") })
+            (await File.ReadAllTextAsync($"/proc/{cluster.Running.Pid(name)}/cmdline")).ShouldContain($"Cavra.Actors.{program}.dll");
+    }
+
+    [Fact]
     public async Task RequestRepeatedAtTheOtherHost_GetsTheFirstAnswer_AnotherBodyIsRefused()
     {
         await Put(Runbook);

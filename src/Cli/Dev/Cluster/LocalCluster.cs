@@ -131,7 +131,8 @@ internal sealed class LocalCluster(CliContext context, LocalInstallation install
                 variables.TryAdd("CAVRA_PUBLIC_URL", context.Variable("CAVRA_PUBLIC_URL") ?? $"http://127.0.0.1:{LocalInstallation.Text(first.Api)}");
         }
 
-        string[] argv = [.. OwnRuntime.Argv(programs.ApiHost), .. installation.Config()];
+        var program = role is "silo" or "database" ? programs.Silo : programs.ApiHost;
+        string[] argv = [.. OwnRuntime.Argv(program), .. installation.Config()];
         return new ChildProgram(title, argv, installation.ErrorFile(name)) { Variables = variables };
     }
 }

@@ -16,9 +16,12 @@ internal static class Leftovers
         {
             foreach (var worker in pids.Workers)
                 stopped += await EndAsync("worker", worker, "Cavra.Actors.WorkerAgent");
-            foreach (var host in pids.Hosts.IsDefault ? [] : pids.Hosts)
+            foreach (var host in pids.Hosts)
                 stopped += await EndAsync("host", host, "Cavra.Actors.ApiHost");
             stopped += await EndAsync("API", pids.Api, "Cavra.Actors.ApiHost");
+            // API hosts stop first because they call the silos. The process that holds the database is listed after the silos.
+            foreach (var silo in pids.Hosts)
+                stopped += await EndAsync("silo", silo, "Cavra.Actors.Silo");
             stopped += await EndAsync("Redis", pids.Redis, "redis-server");
             if (OwnProcesses.HasServer(data, pids.Postgres))
                 stopped += await StopAsync(context, "PostgreSQL", pids.Postgres, "postgres", Signals.Interrupt);

@@ -1,7 +1,7 @@
 namespace Cavra.Actors.Cli.Dev.Up;
 
 /// <summary>Where the programs lie that <c>up</c> starts: beside this one, in the build's output or in a published folder.</summary>
-internal sealed record Programs(string ApiHost, string WorkerAgent)
+internal sealed record Programs(string ApiHost, string Silo, string WorkerAgent)
 {
     /// <summary>The built console, which the API host serves; the folder may be missing.</summary>
     internal string ConsoleFiles => Path.Combine(Path.GetDirectoryName(ApiHost)!, "console");
@@ -13,6 +13,7 @@ internal sealed record Programs(string ApiHost, string WorkerAgent)
         var bin = own.Parent?.Parent?.FullName ?? own.FullName;
         return new Programs(
             Program(own, bin, "ApiHost"),
+            Program(own, bin, "Silo"),
             Program(own, bin, "WorkerAgent"));
     }
 

@@ -20,7 +20,7 @@ public sealed class HealthHandlers(Readiness readiness, MetricRegistry metrics, 
         var results = await readiness.Check(context.RequestAborted);
         var checks = new JsonObject();
         foreach (var (name, failure) in results) checks[name] = failure ?? "ok";
-        // Invalid policy data does not fail readiness, because the last valid data stays in use. This response is public, so only the log has details.
+        // Invalid policy data does not fail readiness: the last valid data stays in use. This response is public, so details go to the log.
         var isPolicyStale = policy.Current is not null && policy.Problem is not null;
         checks["policy"] = isPolicyStale ? "the newest policy data cannot be used; the last good ones are in force" : "ok";
 
