@@ -1,6 +1,7 @@
-# Three images from one source (docs/guides/install.md):
+# Four images from one source (docs/guides/install.md):
 #   v=$(deploy/packages/version)
-#   docker build -f deploy/Dockerfile --build-arg VERSION=$v --target host   -t cavra-host:$v .      silo, API host or both, by CAVRA_CLUSTER__ROLE
+#   docker build -f deploy/Dockerfile --build-arg VERSION=$v --target silo   -t cavra-silo:$v .      silo: no console, sign-in, MCP or step execution
+#   docker build -f deploy/Dockerfile --build-arg VERSION=$v --target host   -t cavra-host:$v .      API host; CAVRA_CLUSTER__ROLE selects any other role
 #   docker build -f deploy/Dockerfile --build-arg VERSION=$v --target worker -t cavra-worker:$v .
 #   docker build -f deploy/Dockerfile --build-arg VERSION=$v --target engine -t cavra-engine:$v .    host with CAVRA_CLUSTER__ROLE=worker
 # The base images are pinned by version here; a build of yours gives them by digest (--build-arg SDK=...@sha256:...).
@@ -23,9 +24,10 @@ COPY policies policies
 # Compiled ahead: a host that is started again is there in half of the time.
 ARG PUBLISH="-c Release --use-current-runtime --no-self-contained -p:PublishReadyToRun=true"
 RUN dotnet publish src/ApiHost/ApiHost.csproj ${PUBLISH} -o /published/host \
+ && dotnet publish src/Silo/Silo.csproj ${PUBLISH} -o /published/silo \
  && dotnet publish src/WorkerAgent/WorkerAgent.csproj ${PUBLISH} -o /published/worker
 ARG VERSION=
-RUN echo "${VERSION}" | tee /published/host/version >/published/worker/version
+RUN echo "${VERSION}" | tee /published/host/version /published/silo/version >/published/worker/version
 
 FROM ${RUNTIME} AS base
 ENV DOTNET_EnableDiagnostics=0 \
@@ -36,7 +38,20 @@ RUN groupadd --gid 10001 cavra && useradd --uid 10001 --gid 10001 --no-create-ho
 WORKDIR /opt/cavra
 VOLUME /var/lib/cavra
 
-FROM base AS host
+FROM base AS server
+# Silos fetch runbook sources from Git repositories.
+RUN apt-get update \
+ && apt-get install -y --no-install-recommends git openssh-client \
+ && rm -rf /var/lib/apt/lists/*
+
+FROM server AS silo
+COPY --from=build /published/silo .
+ENV CAVRA_API_ADDRESS=0.0.0.0
+USER 10001:10001
+EXPOSE 8080 11111 30000
+ENTRYPOINT ["dotnet", "Cavra.Actors.Silo.dll"]
+
+FROM server AS host
 COPY --from=build /published/host .
 COPY --from=console /published/console console
 ENV CAVRA_API_ADDRESS=0.0.0.0 \

@@ -24,6 +24,11 @@ x-host: &host
     retries: 3
     start_period: 60s
 
+x-silo: &silo
+  <<: *host
+  image: cavra-silo:0.1.0
+  build: { context: .., dockerfile: deploy/Dockerfile, target: silo }
+
 x-host-settings: &host-settings
   CAVRA_SECRETS__KEY_FILE: /run/secrets/installation-key
   CAVRA_CLUSTER__TLS__CERT: /run/secrets/cluster-certificate
@@ -62,14 +67,14 @@ services:
     healthcheck: { test: ["CMD", "pg_isready", "-U", "postgres", "-d", "cavra"], interval: 2s, timeout: 2s, retries: 30 }
 
   silo-1:
-    <<: *host
+    <<: *silo
     depends_on: &database { postgres: { condition: service_healthy } }
     environment: { <<: *host-settings, CAVRA_HOST: silo-1, CAVRA_CLUSTER__ROLE: silo, CAVRA_CLUSTER__ADDRESS: 172.30.7.11 }
     networks: { inside: { ipv4_address: 172.30.7.11 } }
     volumes: ["silo-1:/var/lib/cavra"]
 
   silo-2:
-    <<: *host
+    <<: *silo
     depends_on: *database
     environment: { <<: *host-settings, CAVRA_HOST: silo-2, CAVRA_CLUSTER__ROLE: silo, CAVRA_CLUSTER__ADDRESS: 172.30.7.12 }
     networks: { inside: { ipv4_address: 172.30.7.12 } }

@@ -78,6 +78,15 @@ public sealed class ChartTests : IDisposable
     }
 
     [HelmFact]
+    public async Task SiloImage_IsUsedOnlyBySilos()
+    {
+        var objects = (await _helm.Render("images: {silo: {repository: registry.example/cavra-silo, tag: 1.4.0}}")).ToDictionary(Id);
+
+        objects["StatefulSet cavra-silo"].Text("spec/template/spec/containers/0/image").ShouldBe("registry.example/cavra-silo:1.4.0");
+        objects["Deployment cavra-api"].Text("spec/template/spec/containers/0/image").ShouldStartWith("cavra-host:");
+    }
+
+    [HelmFact]
     public async Task GuidesExamples_AreValuesOfTheChart()
     {
         var guide = await File.ReadAllTextAsync(Path.Combine(DeployFiles.Repository, "docs/guides/kubernetes.md"));
@@ -108,6 +117,7 @@ public sealed class ChartTests : IDisposable
             ("ingress.enabled=true", "/ingress/host"),
             ("settings.CAVRA_DATABASE=Host=db", "settings.json of the Secret cavra-settings"),
             ("images.host.digest=latest", "/images/host/digest"),
+            ("images.silo.tag=1.4.0", "/images/silo"),
         })
         {
             var (code, output) = await _helm.Run($"template cavra '{DeployFiles.At("helm/cavra")}' --set '{value}'");

@@ -19,7 +19,7 @@ public partial class ContainerTests
         foreach (var argument in Argument().Matches(text).Select(m => m.Groups["image"].Value)) argument.ShouldMatch(@":\d+\.\d+\.\d+-[a-z]+$");
         stages.Values.Select(m => m.Groups["from"].Value).Where(f => !f.StartsWith("${", StringComparison.Ordinal)).ShouldBeSubsetOf(stages.Keys);
         Copy().Matches(text).Select(m => m.Groups["stage"].Value).ShouldBeSubsetOf(stages.Keys);
-        foreach (var final in new[] { "host", "worker", "engine" })
+        foreach (var final in new[] { "silo", "host", "worker", "engine" })
         {
             var rest = text[stages[final].Index..];
             var next = rest.IndexOf("\nFROM ", StringComparison.Ordinal);
@@ -35,6 +35,18 @@ public partial class ContainerTests
 
         text.ShouldContain("RUN npm run build -- --outDir /published/console --emptyOutDir\n");
         text.ShouldContain("COPY --from=console /published/console console\n");
+    }
+
+    [Fact]
+    public void SiloImage_ContainsOnlyTheSiloProgram_AndComposeUsesIt()
+    {
+        var text = File.ReadAllText(DeployFiles.At("Dockerfile"));
+        var stage = text.Split(" AS silo\n")[1].Split("\nFROM ")[0].Split('\n');
+
+        text.ShouldContain("dotnet publish src/Silo/Silo.csproj ${PUBLISH} -o /published/silo");
+        stage.Where(line => line.StartsWith("COPY ", StringComparison.Ordinal)).ShouldBe(["COPY --from=build /published/silo ."]);
+        stage.ShouldContain("""ENTRYPOINT ["dotnet", "Cavra.Actors.Silo.dll"]""");
+        Services.Where(service => service.Value.Text("build/target") == "silo").Select(service => service.Key).ShouldBe(["silo-1", "silo-2"]);
     }
 
     [Fact]

@@ -82,6 +82,11 @@ public class KubernetesTests
         Settings(Base).ShouldBeSubsetOf(DeployFiles.KnownVariables);
     }
 
+    /// <summary>The Service <c>cavra-api</c> would set <c>CAVRA_API_PORT</c> to a URL, and no server would start.</summary>
+    [Fact]
+    public void EveryPod_DisablesServiceLinks() =>
+        Workloads.Where(w => w.Text("spec/template/spec/enableServiceLinks") != "false").Select(w => w.Text("metadata/name")).ShouldBeEmpty();
+
     /// <summary>It opens credentials, evidence key and worker CA, which lie in the database.</summary>
     [Fact]
     public void AllHosts_ShareTheInstallationsKey()
@@ -159,7 +164,10 @@ public class KubernetesTests
         }
 
         var images = Workloads.SelectMany(w => w.Each("spec/template/spec/containers")).Select(c => c.Text("image").Split(':')[0]).ToList();
-        file.Each("images").Select(i => i.Text("name")).ShouldBeSubsetOf(images);
+        images.AddRange(file.Each("patches").SelectMany(patch => Operations(patch.Text("patch")))
+            .Where(operation => operation.Text("path").EndsWith("/image", StringComparison.Ordinal)).Select(operation => operation.Text("value")));
+        file.Each("images").Select(i => i.Text("name")).ShouldBe(images.Distinct(), ignoreOrder: true);
+        images.ShouldContain("cavra-silo");
     }
 
     private static IEnumerable<JsonNode> Operations(string patch) => DeployFiles.Parse(patch).Single().Each("");

@@ -36,6 +36,24 @@ public partial class PlainHostTests
     }
 
     [Fact]
+    public void SiloUnit_StartsTheSiloProgram_WithTheHostsHardeningAndItsOwnRoleAndPort()
+    {
+        var unit = File.ReadAllLines(DeployFiles.At("systemd/cavra-silo.service"));
+        var variables = File.ReadLines(DeployFiles.At("systemd/silo.env")).Where(l => !l.StartsWith('#')).ToList();
+
+        unit.Where(l => l.Length > 0 && l[0] is not ('#' or '[')).ShouldAllBe(l => Directive().IsMatch(l));
+        unit.ShouldContain("ExecStart=/usr/lib/cavra/Cavra.Actors.Silo --config /etc/cavra/settings.json");
+        unit.Where(l => l.StartsWith("EnvironmentFile=", StringComparison.Ordinal))
+            .ShouldBe(["EnvironmentFile=/etc/cavra/host.env", "EnvironmentFile=/etc/cavra/silo.env"]);
+        File.ReadLines(DeployFiles.At("systemd/cavra-host.service")).Where(l => Directive().IsMatch(l)).Except(unit).Select(l => l.Split('=')[0])
+            .ShouldBe(["Description", "After", "ExecStart", "TimeoutStopSec"]);
+        variables.Select(l => l.Split('=')[0]).ShouldBeSubsetOf(DeployFiles.KnownVariables);
+        variables.ShouldContain("CAVRA_CLUSTER__ROLE=silo");
+        variables.ShouldContain("CAVRA_API_PORT=8081");
+        File.ReadLines(DeployFiles.At("packages/debian/conffiles")).ShouldContain("/etc/cavra/silo.env");
+    }
+
+    [Fact]
     public void Prepare_MakesACertificateOfItsCaAndSettings_AndKeepsThem()
     {
         var folder = Directory.CreateTempSubdirectory("cavra-deploy-").FullName;

@@ -8,6 +8,7 @@ namespace Cavra.Actors.Packages;
 public sealed class ImagesTests : IDisposable
 {
     private const string RunsARunbook = """
+        (start silo -- --help)
         data=$shared/data
         install -d -o 10001 -g 10001 "$data"
         (start host CAVRA_DATA="$data" CAVRA_WORKERS=1 CAVRA_API_PORT=0 CAVRA_AGENT_PORT=0 \
@@ -45,6 +46,7 @@ public sealed class ImagesTests : IDisposable
         var (code, output) = await shell.Run($"'{Path.Combine(DeployFiles.Repository, "tests/Packages/images")}' . \"$(cat job)\"");
 
         code.ShouldBe(0, output);
+        output.ShouldContain("Usage: cavra-silo");
         output.ShouldContain("\"state\":\"completed\"");
         output.ShouldContain("\"worker_id\":\"local-1\"");
     }

@@ -66,6 +66,7 @@ public sealed class PackagesTests(BuiltPackages packages)
             cd /srv/ann
             export HOME=/srv/ann PATH="$(echo /srv/ann/cavra-*/bin):$PATH" CAVRA_API_PORT=0 CAVRA_AGENT_PORT=0
             log=up.log
+            [ "$(cavra-silo --version)" = "$(cat cavra-*/lib/version)" ]
             cavra up >$log 2>&1 & up=$!
             {{RunsARunbook}}
             JOB
@@ -92,7 +93,8 @@ public sealed class PackagesTests(BuiltPackages packages)
               echo "completed: $COMPREPLY"'
             /usr/share/cavra/compose/prepare /tmp/prepared
             cavra --version
-            [ ! -x /usr/bin/systemd-analyze ] || systemd-analyze verify /usr/lib/systemd/system/cavra-host.service
+            [ "$(cavra-silo --version)" = "$(cat /usr/lib/cavra/version)" ]
+            [ ! -x /usr/bin/systemd-analyze ] || systemd-analyze verify /usr/lib/systemd/system/cavra-host.service /usr/lib/systemd/system/cavra-silo.service
 
             # Without host.env the issuer is the host's own, and so is the database as long as settings.json names none.
             started() { sed -n 's/^ExecStart=//p' "/usr/lib/systemd/system/$1" | sed 's/%i/pack-1/g'; }

@@ -8,7 +8,7 @@ namespace Cavra.Actors.Packages;
 public sealed class SystemdTests(BuiltPackages packages)
 {
     private const string Server = """
-        failed() { journalctl --no-pager -n 30 -u cavra-host -u cavra-worker@local-1; }
+        failed() { journalctl --no-pager -n 30 -u cavra-silo -u cavra-host -u cavra-worker@local-1; }
         trap '[ $? = 0 ] || failed' EXIT
         export CAVRA_DATA=/var/lib/cavra-host
         # Its own issuer's tokens are there a moment after it is ready.
@@ -47,6 +47,18 @@ public sealed class SystemdTests(BuiltPackages packages)
         systemctl restart cavra-host
         ready
         run rb-check-worker VM-4
+
+        # Split the server into a silo and an API host, as in docs/guides/cluster.md, and reinstall the package over both.
+        systemctl stop cavra-host
+        echo CAVRA_CLUSTER__ROLE=client >>/etc/cavra/host.env
+        echo CAVRA_HOST=api >>/etc/cavra/host.env
+        systemctl enable --now cavra-silo
+        systemctl start cavra-host
+        ready
+        dpkg --install /mnt/cavra_*.deb
+        ready
+        curl -fsS http://127.0.0.1:8081/healthz
+        run rb-check-worker VM-5
 
         dpkg --purge cavra
         [ -z "$(systemctl list-units --plain --no-legend 'cavra*')$(pgrep -f /usr/lib/cavra)" ]

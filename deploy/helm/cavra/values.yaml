@@ -10,6 +10,8 @@ settings: {}
 # By digest (sha256:...) where it is given, else by tag; the chart's own version when there is neither.
 images:
   host: { repository: cavra-host, tag: "", digest: "" }
+  # Set { repository: cavra-silo } to use the smaller silo image. Without a repository, silos run the host image in the silo role.
+  silo: {}
   worker: { repository: cavra-worker, tag: "", digest: "" }
   pullSecrets: []
 

@@ -16,6 +16,8 @@ spec:
     spec:
       serviceAccountName: cavra-host
       automountServiceAccountToken: false
+      # Service links would set CAVRA_API_PORT=tcp://... from the Service cavra-api, which is not a valid setting.
+      enableServiceLinks: false
       terminationGracePeriodSeconds: 60
       securityContext:
         runAsNonRoot: true

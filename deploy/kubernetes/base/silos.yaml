@@ -16,6 +16,8 @@ spec:
     spec:
       serviceAccountName: cavra-host
       automountServiceAccountToken: false
+      # Service links would set CAVRA_API_PORT=tcp://... from the Service cavra-api, which is not a valid setting.
+      enableServiceLinks: false
       # Longer than the silo takes to hand its grains over.
       terminationGracePeriodSeconds: 90
       securityContext:
@@ -32,6 +34,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: cavra-silo }
       containers:
         - name: silo
+          # This image also runs the silo role, so overlays that only rename cavra-host keep working. The provided overlays use cavra-silo.
           image: cavra-host:0.1.0
           args: ["--config", "/etc/cavra/settings/settings.json"]
           envFrom:

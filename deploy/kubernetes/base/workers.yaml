@@ -17,6 +17,8 @@ spec:
     spec:
       serviceAccountName: cavra-worker
       automountServiceAccountToken: false
+      # Service links would set CAVRA_API_PORT=tcp://... from the Service cavra-api, which is not a valid setting.
+      enableServiceLinks: false
       # A worker that is told to end finishes its steps first.
       terminationGracePeriodSeconds: 600
       securityContext:

@@ -17,7 +17,7 @@
 {{- if $isWanted }}
 {{- $_ := set $object.metadata "labels" (merge (include "cavra.labels" $root | fromYaml) ($object.metadata.labels | default dict)) }}
 {{- if eq $id "StatefulSet/cavra-silo" }}
-{{- include "cavra.workload" (dict "root" $root "object" $object "values" $values.silo "image" $values.images.host) }}
+{{- include "cavra.workload" (dict "root" $root "object" $object "values" $values.silo "image" ($values.images.silo | default $values.images.host)) }}
 {{- else if eq $id "Deployment/cavra-api" }}
 {{- include "cavra.workload" (dict "root" $root "object" $object "values" $values.api "image" $values.images.host) }}
 {{- else if eq $id "StatefulSet/cavra-worker" }}

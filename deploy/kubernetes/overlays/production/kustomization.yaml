@@ -21,6 +21,7 @@ configMapGenerator:
 patches:
   - target: { kind: StatefulSet, name: cavra-silo }
     patch: |-
+      - { op: replace, path: /spec/template/spec/containers/0/image, value: cavra-silo }
       - { op: replace, path: /spec/template/spec/topologySpreadConstraints/0/whenUnsatisfiable, value: DoNotSchedule }
   - target: { kind: StatefulSet, name: cavra-worker }
     patch: |-
@@ -42,4 +43,5 @@ patches:
 images:
   # By digest: a tag can be moved. Replace it with what your build printed.
   - { name: cavra-host, newName: registry.example/cavra-host, digest: "sha256:0000000000000000000000000000000000000000000000000000000000000000" }
+  - { name: cavra-silo, newName: registry.example/cavra-silo, digest: "sha256:0000000000000000000000000000000000000000000000000000000000000000" }
   - { name: cavra-worker, newName: registry.example/cavra-worker, digest: "sha256:0000000000000000000000000000000000000000000000000000000000000000" }

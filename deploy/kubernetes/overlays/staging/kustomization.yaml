@@ -16,10 +16,12 @@ configMapGenerator:
 patches:
   - target: { kind: StatefulSet, name: cavra-silo }
     patch: |-
+      - { op: replace, path: /spec/template/spec/containers/0/image, value: cavra-silo }
       - { op: replace, path: /spec/replicas, value: 2 }
   - target: { kind: StatefulSet, name: cavra-worker }
     patch: |-
       - { op: replace, path: /spec/replicas, value: 1 }
 images:
   - { name: cavra-host, newName: registry.example/cavra-host, newTag: 0.1.0 }
+  - { name: cavra-silo, newName: registry.example/cavra-silo, newTag: 0.1.0 }
   - { name: cavra-worker, newName: registry.example/cavra-worker, newTag: 0.1.0 }
