@@ -1,0 +1,118 @@
+using Cavra.Actors.Testing.Postgres;
+using Npgsql;
+
+namespace Cavra.Actors.Testing.Vault;
+
+/// <summary>Sets up engines, roles and tokens as the guides describe them. Enabling an engine twice does nothing.</summary>
+public sealed partial class RealVault
+{
+    private readonly HashSet<string> _mounts = new(StringComparer.Ordinal);
+
+    /// <summary>One rule of a policy. Concatenate several.</summary>
+    public static string Allow(string path, params string[] capabilities) =>
+        $"path \"{path}\" {{ capabilities = {JsonSerializer.Serialize(capabilities)} }}\n";
+
+    /// <summary>The settings that every client needs, by their names after <c>CAVRA_VAULT__</c>.</summary>
+    public Dictionary<string, string?> CreateSettings() => new(StringComparer.Ordinal) { ["ADDRESS"] = Address.ToString(), ["CA_FILE"] = CaFile };
+
+    /// <summary>Writes a file in <see cref="Folder"/> under a new name, and returns its path.</summary>
+    public string WriteFile(string content)
+    {
+        var path = Path.Combine(Folder, Guid.NewGuid().ToString("N"));
+        File.WriteAllText(path, content);
+        return path;
+    }
+
+    /// <summary>Enables a secrets engine. Returns false if this fixture has already enabled it.</summary>
+    public async Task<bool> MountAsync(string mount, string type, object? options = null)
+    {
+        if (!_mounts.Add(mount)) return false;
+        await WriteAsync("sys/mounts/" + mount, new { type, options });
+        return true;
+    }
+
+    /// <summary>Creates a policy, and returns its name.</summary>
+    public async Task<string> CreatePolicyAsync(string rules)
+    {
+        var name = "policy-" + Guid.NewGuid().ToString("N")[..8];
+        await WriteAsync("sys/policies/acl/" + name, new { policy = rules + "# Created by a test.\n" });
+        return name;
+    }
+
+    /// <summary>Creates a renewable token with these rules and the default policy.</summary>
+    public async Task<string> CreateTokenAsync(string rules, string ttl = "1h")
+    {
+        var answer = await WriteAsync("auth/token/create", new { policies = new[] { await CreatePolicyAsync(rules) }, ttl });
+        return (string)answer!["auth"]!["client_token"]!;
+    }
+
+    /// <summary>Creates an AppRole, and returns the settings to log in with it.</summary>
+    public async Task<Dictionary<string, string?>> CreateAppRoleAsync(string rules, string tokenTtl = "5m", string tokenType = "service")
+    {
+        var policy = await CreatePolicyAsync(rules);
+        var role = "auth/approle/role/role-" + policy;
+        await WriteAsync(role, new { token_policies = policy, token_ttl = tokenTtl, token_type = tokenType });
+        var settings = CreateSettings();
+        settings["ROLE_ID"] = (string?)(await ReadAsync(role + "/role-id"))["data"]!["role_id"];
+        settings["SECRET_ID_FILE"] = WriteFile((string?)(await WriteAsync(role + "/secret-id"))!["data"]!["secret_id"] + "\n");
+        return settings;
+    }
+
+    /// <summary>Stores a secret with one field, and enables its KV engine if necessary.</summary>
+    public async Task PutKvAsync(string mount, string path, string field, string value, int version = 2)
+    {
+        await MountAsync(mount, "kv", new { version = version.ToString(CultureInfo.InvariantCulture) });
+        var data = new Dictionary<string, string>(StringComparer.Ordinal) { [field] = value };
+        if (version == 1)
+        {
+            await WriteAsync($"{mount}/{path}", data);
+            return;
+        }
+
+        // A new version 2 engine answers 400 until it has initialized its storage.
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
+        while ((await SendAsync(HttpMethod.Post, $"{mount}/data/{path}", new { data })).Status != 200)
+            await tick.WaitForNextTickAsync(deadline.Token);
+    }
+
+    /// <summary>Creates a role of the engine <c>database</c> whose users can log in to a test database and create tables in it.</summary>
+    /// <param name="revocation">Its <c>revocation_statements</c>. Vault's default cannot drop a user who owns a table.</param>
+    public async Task CreateDatabaseRoleAsync(TestDatabase database, string role, string ttl = "5m", string maxTtl = "1h", string revocation = "")
+    {
+        await MountAsync("database", "database");
+        await database.ExecuteAsync("GRANT CREATE ON SCHEMA public TO PUBLIC");
+        var owner = new NpgsqlConnectionStringBuilder(database.OwnerConnectionString);
+        await WriteAsync("database/config/" + database.Name, new
+        {
+            plugin_name = "postgresql-database-plugin",
+            connection_url = $"host={owner.Host} port={owner.Port} user={owner.Username} dbname={database.Name}",
+            allowed_roles = "*",
+        });
+        await WriteAsync("database/roles/" + role, new
+        {
+            db_name = database.Name,
+            creation_statements = "CREATE ROLE \"{{name}}\" LOGIN PASSWORD '{{password}}' VALID UNTIL '{{expiration}}'",
+            revocation_statements = revocation.Length > 0 ? new[] { revocation } : [],
+            default_ttl = ttl,
+            max_ttl = maxTtl,
+        });
+    }
+
+    /// <summary>Enables the SSH engine at <c>ssh</c>, with the role <c>cavra</c>. Returns a token that may use it.</summary>
+    public async Task<string> EnableSshAsync()
+    {
+        if (await MountAsync("ssh", "ssh")) await WriteAsync("ssh/config/ca", new { generate_signing_key = true, key_type = "ed25519" });
+        await WriteAsync("ssh/roles/cavra", new
+        {
+            key_type = "ca",
+            allow_user_certificates = true,
+            allowed_users = "*",
+            allow_user_key_ids = true,
+            allowed_critical_options = "force-command,source-address",
+            allowed_extensions = "permit-port-forwarding",
+            max_ttl = "65m",
+        });
+        return await CreateTokenAsync(Allow("ssh/sign/cavra", "update") + Allow("ssh/config/ca", "read"));
+    }
+}

@@ -1,0 +1,115 @@
+using System.Security.Cryptography.X509Certificates;
+using System.Text.Json.Nodes;
+using Xunit;
+
+namespace Cavra.Actors.Testing.Vault;
+
+/// <summary>
+/// A real, unsealed Vault on loopback, with TLS and a file audit device. Use it as a class fixture, or call <see cref="StartAsync"/>. Mark its tests
+/// with <see cref="RealVaultFactAttribute"/>, in the slow tier.
+/// </summary>
+public sealed partial class RealVault : IAsyncLifetime
+{
+    private VaultProcess? _process;
+    private HttpClient? _http;
+    private string _unsealKey = "";
+
+    /// <summary>A temporary folder for Vault's files and the test's.</summary>
+    public string Folder { get; } = Directory.CreateTempSubdirectory("cavra-vault-").FullName;
+
+    /// <summary>Its https address. The certificate is valid for 127.0.0.1 only.</summary>
+    public Uri Address => _process!.Address;
+
+    /// <summary>The PEM file of its CA.</summary>
+    public string CaFile => Path.Combine(Folder, "ca.crt");
+
+    /// <summary>The audit device's file.</summary>
+    public string AuditLogFile => Path.Combine(Folder, "audit.log");
+
+    /// <summary>The root token.</summary>
+    public string RootToken { get; private set; } = "";
+
+    /// <summary>Starts a Vault that the caller disposes.</summary>
+    public static async Task<RealVault> StartAsync()
+    {
+        var vault = new RealVault();
+        await vault.StartAndUnsealAsync();
+        return vault;
+    }
+
+    /// <summary>Starts it as a class fixture. Without Vault it does nothing, because the class's tests are skipped.</summary>
+    public async ValueTask InitializeAsync()
+    {
+        if (VaultProcess.SkipReason is null) await StartAndUnsealAsync();
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        _http?.Dispose();
+        if (_process is not null) await _process.DisposeAsync();
+        Directory.Delete(Folder, recursive: true);
+    }
+
+    /// <summary>Calls Vault's API and returns any status.</summary>
+    /// <param name="path">Below <c>/v1/</c>.</param>
+    /// <param name="body">An object to send as JSON.</param>
+    /// <param name="token">The root token by default.</param>
+    public async Task<(int Status, JsonNode? Body)> SendAsync(
+        HttpMethod method, string path, object? body = null, string? token = null, string? correlationId = null)
+    {
+        using var request = new HttpRequestMessage(method, new Uri(Address, "/v1/" + path));
+        request.Headers.TryAddWithoutValidation("X-Vault-Token", token ?? RootToken);
+        if (correlationId is not null) request.Headers.Add("X-Correlation-Id", correlationId);
+        if (body is not null) request.Content = new StringContent(JsonSerializer.Serialize(body));
+        using var response = await _http!.SendAsync(request);
+        var text = await response.Content.ReadAsStringAsync();
+        return ((int)response.StatusCode, text.Length == 0 ? null : JsonNode.Parse(text));
+    }
+
+    /// <summary>Posts as root, and throws if Vault refuses.</summary>
+    public async Task<JsonNode?> WriteAsync(string path, object? body = null) => Require(path, await SendAsync(HttpMethod.Post, path, body));
+
+    /// <summary>Reads as root, and throws if Vault refuses.</summary>
+    public async Task<JsonNode> ReadAsync(string path) => Require(path, await SendAsync(HttpMethod.Get, path))!;
+
+    /// <summary>Lists the keys under a path as root.</summary>
+    public async Task<IReadOnlyList<string>> ListAsync(string path)
+    {
+        var answer = await SendAsync(HttpMethod.Get, path + "?list=true");
+        return answer.Status == 404 ? [] : [.. Require(path, answer)!["data"]!["keys"]!.AsArray().Select(key => (string)key!)];
+    }
+
+    /// <summary>Seals it. Its data stays.</summary>
+    public Task SealAsync() => WriteAsync("sys/seal");
+
+    /// <summary>Unseals it.</summary>
+    public Task UnsealAsync() => WriteAsync("sys/unseal", new { key = _unsealKey });
+
+    /// <summary>The audit log's response entries. Each includes its request.</summary>
+    public IReadOnlyList<JsonNode> ReadAuditResponses()
+    {
+        // The last line may be incomplete.
+        var lines = File.ReadAllText(AuditLogFile).Split('\n')[..^1];
+        return [.. lines.Select(line => JsonNode.Parse(line)!).Where(entry => (string?)entry["type"] == "response")];
+    }
+
+    /// <summary>The correlation id of an audit log entry, or null.</summary>
+    public static string? GetCorrelationId(JsonNode entry) => (string?)entry["request"]!["headers"]?["x-correlation-id"]?[0];
+
+    private static JsonNode? Require(string path, (int Status, JsonNode? Body) answer) =>
+        answer.Status < 300 ? answer.Body : throw new InvalidOperationException($"Vault answered {answer.Status} for {path}: {answer.Body}");
+
+    private async Task StartAndUnsealAsync()
+    {
+        _process = await VaultProcess.StartAsync(Folder);
+        var trust = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        trust.CustomTrustStore.ImportFromPemFile(CaFile);
+        _http = new HttpClient(new SocketsHttpHandler { UseProxy = false, SslOptions = { CertificateChainPolicy = trust } });
+        var keys = (await WriteAsync("sys/init", new { secret_shares = 1, secret_threshold = 1 }))!;
+        (_unsealKey, RootToken) = ((string)keys["keys"]![0]!, (string)keys["root_token"]!);
+        await UnsealAsync();
+        await WriteAsync("sys/audit/file", new { type = "file", options = new { file_path = AuditLogFile } });
+        await WriteAsync("sys/auth/approle", new { type = "approle" });
+    }
+}

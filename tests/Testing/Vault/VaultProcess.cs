@@ -1,0 +1,116 @@
+using System.Diagnostics;
+using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Cavra.Actors.Testing.Vault;
+
+/// <summary>A <c>vault server</c> process with in-memory storage and TLS on loopback. It ends with the test process, however that ends.</summary>
+public sealed class VaultProcess : IAsyncDisposable
+{
+    // The background reader sees the end of standard input when the test process dies.
+    private const string Script = """exec 3<&0; { read -r _ <&3; kill -9 $$; } & exec "$1" server -config=vault.hcl >vault.log 2>&1 </dev/null""";
+    private const int MaxStartAttempts = 3;
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
+    private readonly Process _process;
+
+    private VaultProcess(string folder, int port)
+    {
+        Address = new Uri($"https://127.0.0.1:{port}");
+        File.WriteAllText(Path.Combine(folder, "vault.hcl"), $$"""
+            disable_mlock = true
+            disable_clustering = true
+            api_addr = "https://127.0.0.1:{{port}}"
+            storage "inmem" {}
+            listener "tcp" {
+              address       = "127.0.0.1:{{port}}"
+              tls_cert_file = "vault.crt"
+              tls_key_file  = "vault.key"
+            }
+            """);
+        _process = Process.Start(new ProcessStartInfo("sh", ["-c", Script, "vault", Program!])
+        {
+            WorkingDirectory = folder,
+            RedirectStandardInput = true,
+            UseShellExecute = false,
+        })!;
+    }
+
+    /// <summary>The program: <c>CAVRA_TEST_VAULT</c>, or the one that <c>deploy/packages/requirements</c> installed. Null if absent.</summary>
+    public static string? Program { get; } = FindProgram();
+
+    /// <summary>Why Vault tests cannot run here, or null if they can.</summary>
+    public static string? SkipReason => Program is not null ? null
+        : "Vault is not installed. ./cavra test --slow installs it if micromamba is on the PATH; or set CAVRA_TEST_VAULT to a vault program.";
+
+    internal Uri Address { get; }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        _process.Kill(entireProcessTree: true);
+        _process.StandardInput.Close();
+        await _process.WaitForExitAsync();
+        _process.Dispose();
+    }
+
+    /// <summary>Starts a sealed Vault, and writes its CA to <c>ca.crt</c> in the folder.</summary>
+    internal static async Task<VaultProcess> StartAsync(string folder)
+    {
+        if (SkipReason is { } reason) throw new InvalidOperationException(reason + " Mark the test with [RealVaultFact].");
+        WriteCertificates(folder);
+        for (var attempt = 1; ; attempt++)
+        {
+            // Another process can take the free port first.
+            var vault = new VaultProcess(folder, NginxServer.FreePort());
+            var log = Path.Combine(folder, "vault.log");
+            if (await vault.WaitForStartAsync(log)) return vault;
+            await vault.DisposeAsync();
+            if (attempt == MaxStartAttempts) throw new InvalidOperationException("Vault did not start: " + await File.ReadAllTextAsync(log));
+            File.Delete(log);
+        }
+    }
+
+    private static string? FindProgram()
+    {
+        if (Environment.GetEnvironmentVariable("CAVRA_TEST_VAULT") is { Length: > 0 } named) return Path.GetFullPath(named);
+        const string pin = "vault_version=";
+        var requirements = File.ReadLines(Path.Combine(WorkingCopy.Root, "deploy/packages/requirements"));
+        var version = requirements.Single(line => line.StartsWith(pin, StringComparison.Ordinal))[pin.Length..];
+        var cache = Environment.GetEnvironmentVariable("XDG_CACHE_HOME") is { Length: > 0 } set
+            ? set
+            : Environment.GetEnvironmentVariable("HOME") + "/.cache";
+        var folder = Path.Combine(cache, "cavra", "vault-" + version);
+        return File.Exists(Path.Combine(folder, "installed")) ? Path.Combine(folder, "bin", "vault") : null;
+    }
+
+    private static void WriteCertificates(string folder)
+    {
+        var (from, until) = (DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        using var caKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var caRequest = new CertificateRequest("CN=test-vault-ca", caKey, HashAlgorithmName.SHA256);
+        caRequest.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
+        using var ca = caRequest.CreateSelfSigned(from, until);
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=vault", key, HashAlgorithmName.SHA256);
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddIpAddress(IPAddress.Loopback);
+        request.CertificateExtensions.Add(names.Build());
+        using var certificate = request.Create(ca, from, until, [1]);
+        File.WriteAllText(Path.Combine(folder, "ca.crt"), ca.ExportCertificatePem());
+        File.WriteAllText(Path.Combine(folder, "vault.crt"), certificate.ExportCertificatePem());
+        File.WriteAllText(Path.Combine(folder, "vault.key"), key.ExportPkcs8PrivateKeyPem());
+    }
+
+    private async Task<bool> WaitForStartAsync(string log)
+    {
+        var waited = Stopwatch.StartNew();
+        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        while (!_process.HasExited && waited.Elapsed < StartTimeout && await tick.WaitForNextTickAsync())
+        {
+            if (File.Exists(log) && (await File.ReadAllTextAsync(log)).Contains("Vault server started", StringComparison.Ordinal)) return true;
+        }
+
+        return false;
+    }
+}
