@@ -79,6 +79,9 @@ public sealed class VaultServer : IAsyncDisposable
     /// <summary>Answers this instead, when it is set: a hook for faults. Null goes on.</summary>
     public Func<string, int?>? Fault { get; set; }
 
+    /// <summary>The error text of a fault.</summary>
+    public string FaultReason { get; set; } = "injected fault";
+
     /// <summary>Leases that were renewed, by lease id.</summary>
     public ConcurrentDictionary<string, int> Renewals { get; } = new(StringComparer.Ordinal);
 
@@ -128,7 +131,7 @@ public sealed class VaultServer : IAsyncDisposable
         if (http.Request.Headers.TraceParent.FirstOrDefault() is { } trace) Traces.Enqueue(trace);
         var request = new Request(Guid.NewGuid().ToString(), http.Request.Method, path, token, Tokens.GetValueOrDefault(token ?? "")?.Accessor, body);
         var (status, answer) =
-            Fault?.Invoke(call) is { } fault ? (fault, Errors("injected fault"))
+            Fault?.Invoke(call) is { } fault ? (fault, Errors(FaultReason))
             : Sealed && path != "sys/health" ? (503, Errors("Vault is sealed"))
             : Route(request);
         Audit.Write(request, status, answer);

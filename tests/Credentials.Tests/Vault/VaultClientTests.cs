@@ -2,7 +2,7 @@ using Cavra.Actors.VaultStandIn;
 
 namespace Cavra.Actors.Credentials.Vault;
 
-/// <summary>The client against a stand-in that speaks Vault's HTTP API.</summary>
+/// <summary>Settings, and faults that one real Vault cannot produce, against the stand-in.</summary>
 public sealed class VaultClientTests : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-vault-").FullName;
@@ -14,43 +14,6 @@ public sealed class VaultClientTests : IAsyncLifetime
     {
         await _vault.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
-    }
-
-    [Fact]
-    public async Task AppRole_ReadsAKvField_AndTheAuditLogKnowsTheRequest()
-    {
-        _vault.Put("app/db", "password", "planted \"quoted\" välue");
-        using var client = Client();
-        var token = await client.Login(CancellationToken.None);
-
-        var secret = await client.ReadKv(token, "secret", "app/db", "password", CancellationToken.None);
-
-        Encoding.UTF8.GetString(secret.Value.GetSpan()).ShouldBe("planted \"quoted\" välue");
-        secret.LeaseS.ShouldBe(0);
-        secret.Wipe();
-        var entry = _vault
-            .Audit.Entries()
-            .Single(e => e["type"]!.GetValue<string>() == "response" && e["request"]!["id"]!.GetValue<string>() == secret.RequestId);
-        entry["request"]!["path"]!.GetValue<string>().ShouldBe("secret/data/app/db");
-        entry["response"]!["data"]!["data"]!["password"]!.GetValue<string>().ShouldBe(_vault.Audit.Hash("planted \"quoted\" välue"));
-    }
-
-    [Fact]
-    public async Task Database_GivesUserPasswordAndLease_AndRevokingTheTokenTakesThemBack()
-    {
-        using var client = Client();
-        var token = await client.Login(CancellationToken.None);
-
-        var secret = await client.ReadDatabase(token, "database", "app-rw", CancellationToken.None);
-
-        secret.LeaseS.ShouldBe(300);
-        Encoding.UTF8.GetString(secret.Value.GetSpan()).ShouldBe(_vault.Passwords.Single());
-        Encoding.UTF8.GetString(secret.User!.GetSpan()).ShouldStartWith("v-approle-app-rw");
-        (await client.Renew(token, secret.LeaseId, 60, CancellationToken.None)).ShouldBe(60);
-        await client.RevokeSelf(token, CancellationToken.None);
-        _vault.Leases.ShouldBeEmpty();
-        _vault.Tokens.ShouldBeEmpty();
-        secret.Wipe();
     }
 
     [Theory]
@@ -70,26 +33,27 @@ public sealed class VaultClientTests : IAsyncLifetime
         (await client.Login(CancellationToken.None)).Accessor.ShouldNotBeEmpty();
     }
 
-    [Fact]
-    public async Task ABatchToken_WhichNobodyCanRevoke_IsRefused()
+    [Theory]
+    [InlineData("invalid secret_id \"planted-secret-id-5678\"", "invalid secret_id \"***\"")]
+    [InlineData("dial postgres://vault:planted@db failed", "dial postgres://vault:***@db failed")]
+    [InlineData("2 errors occurred:\n\t* first\n\t* second\u001b\n\n", "(400: first; second)")]
+    public async Task VaultsReason_IsRedacted_AndOneLine(string reason, string expected)
     {
-        _vault.GivesBatchTokens = true;
+        (_vault.Fault, _vault.FaultReason) = (_ => 400, reason);
         using var client = Client();
 
-        (await Should.ThrowAsync<VaultException>(() => client.Login(CancellationToken.None))).Message.ShouldContain("batch tokens cannot");
+        (await Should.ThrowAsync<VaultException>(() => client.Login(CancellationToken.None))).Message.ShouldContain(expected);
     }
 
-    [Fact]
-    public async Task AWrongSecretId_IsRefused_AndTheMessageHasNeitherItNorVaultsWords()
+    [Theory]
+    [InlineData(1_000)]
+    [InlineData(100_000)]
+    public async Task VaultsReason_IsBounded(int words)
     {
-        using var client = Client(("SECRET_ID_FILE", File("wrong", "planted-wrong-secret")));
+        (_vault.Fault, _vault.FaultReason) = (_ => 400, string.Join(' ', Enumerable.Repeat("word", words)));
+        using var client = Client();
 
-        var error = await Should.ThrowAsync<VaultException>(() => client.Login(CancellationToken.None));
-
-        error.Status.ShouldBe(400);
-        error.Message.ShouldNotContain("planted");
-        error.Message.ShouldNotContain("invalid role");
-        error.Message.ShouldContain("check the role and the secret file");
+        (await Should.ThrowAsync<VaultException>(() => client.Login(CancellationToken.None))).Message.Length.ShouldBeLessThan(500);
     }
 
     [Fact]
@@ -97,7 +61,7 @@ public sealed class VaultClientTests : IAsyncLifetime
     {
         _vault.Put("app/db", "password", "planted-value");
         var left = 1;
-        _vault.Fault = call => call.StartsWith("GET", StringComparison.Ordinal) && Interlocked.Decrement(ref left) >= 0 ? 503 : null;
+        _vault.Fault = call => call is "GET secret/data/app/db" or "GET database/creds/app-rw" && Interlocked.Decrement(ref left) >= 0 ? 503 : null;
         using var client = Client();
         var token = await client.Login(CancellationToken.None);
 

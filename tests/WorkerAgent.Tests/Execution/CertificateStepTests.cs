@@ -149,7 +149,7 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
         await machines.Trust("open", machines.Authority.PublicKey, await vault.SshKey(token, "ssh", CancellationToken.None));
 
         var (end, output) = await Run("open", ["echo ran"], sign: async (certificate, key) =>
-            [await vault.SignLogin(token, "ssh", "cavra", certificate, key, TimeSpan.FromMinutes(5), CancellationToken.None)]);
+            [(await vault.SignLogin(token, "ssh", "cavra", certificate, key, TimeSpan.FromMinutes(5), CancellationToken.None)).Line]);
 
         output.ShouldBe("ran\n", end.Detail);
     }

@@ -23,4 +23,5 @@ public interface ILoginSigner
 /// <param name="Line">As the OpenSSH client reads it.</param>
 /// <param name="Serial">Its serial number, decimal.</param>
 /// <param name="Authority">Fingerprint of the key that signed it.</param>
-public sealed record SignedCertificate(string Line, string Serial, string Authority);
+/// <param name="VaultRequestId">The signing request's id in Vault's audit log, if Vault signed it.</param>
+public sealed record SignedCertificate(string Line, string Serial, string Authority, string? VaultRequestId = null);

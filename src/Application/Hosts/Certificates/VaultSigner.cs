@@ -38,9 +38,10 @@ public sealed class VaultSigner : ILoginSigner, IDisposable
     {
         var (mount, role) = PlaceOf(tenant);
         var token = await Token(CancellationToken.None);
-        var line = await _vault.SignLogin(token, mount, role, certificate, publicKey, LoginCertifier.LifetimeOf(certificate), CancellationToken.None);
+        var lifetime = LoginCertifier.LifetimeOf(certificate);
+        var (line, requestId) = await _vault.SignLogin(token, mount, role, certificate, publicKey, lifetime, CancellationToken.None);
         var signed = SshSigned.Read(line)!;
-        return [new(line, signed.Serial, InventoryHost.FingerprintOf(signed.Authority))];
+        return [new(line, signed.Serial, InventoryHost.FingerprintOf(signed.Authority), requestId)];
     }
 
     /// <inheritdoc/>

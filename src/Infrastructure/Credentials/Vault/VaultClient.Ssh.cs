@@ -9,9 +9,9 @@ public sealed partial class VaultClient
     /// <param name="mount">The engine's mount.</param>
     /// <param name="role">Its role.</param>
     /// <param name="lifetime">From now on.</param>
-    /// <returns>The line that the OpenSSH client reads.</returns>
+    /// <returns>The line that the OpenSSH client reads, and the request's id in Vault's audit log.</returns>
     /// <exception cref="VaultException">Vault says no or is away, or the role changed what was asked for.</exception>
-    public async Task<string> SignLogin(
+    public async Task<(string Line, string RequestId)> SignLogin(
         VaultToken token, string mount, string role, SshCertificate certificate, string publicKey, TimeSpan lifetime,
         CancellationToken cancellationToken)
     {
@@ -38,7 +38,7 @@ public sealed partial class VaultClient
             "data.signed_key");
         var line = Text(answer, "data.signed_key", "signing a certificate");
         return SshSigned.Read(line) is { } signed && (certificate.Command is not { } command || signed.Forces(command))
-            ? line
+            ? (line, answer.RequestId)
             : throw new VaultException($"the role {role} at {mount} signed another certificate than it was asked for: allow force-command in it");
     }
 

@@ -32,31 +32,6 @@ public sealed partial class VaultClient : IDisposable
             );
     }
 
-    /// <summary>Reads a field of a KV version 2 secret.</summary>
-    /// <exception cref="VaultException">Vault says no or is away, or there is no such field with text in it.</exception>
-    public async Task<VaultSecret> ReadKv(VaultToken token, string mount, string path, string field, CancellationToken cancellationToken)
-    {
-        var name = "data.data." + field;
-        using var answer = await _connection.Send(HttpMethod.Get, $"{mount}/data/{path}", token, null, $"reading {mount}/{path}", repeat: true,
-            cancellationToken, name);
-        var value = answer.Take(name) ?? throw new VaultException($"the secret {mount}/{path} has no text in the field {field}");
-        return new VaultSecret(value, answer.RequestId) { LeaseId = answer.LeaseId, LeaseS = answer.LeaseDuration };
-    }
-
-    /// <summary>Has the database engine make a user for a role. Not repeated: each call makes another user.</summary>
-    /// <exception cref="VaultException">Vault says no or is away.</exception>
-    public async Task<VaultSecret> ReadDatabase(VaultToken token, string mount, string role, CancellationToken cancellationToken)
-    {
-        using var answer = await _connection.Send(HttpMethod.Get, $"{mount}/creds/{role}", token, null, $"credentials of {mount}/{role}",
-            repeat: false, cancellationToken, "data.username", "data.password");
-        var (user, password) = (answer.Take("data.username"), answer.Take("data.password"));
-        if (user is not null && password is not null && answer.LeaseId.Length > 0)
-            return new VaultSecret(password, answer.RequestId) { User = user, LeaseId = answer.LeaseId, LeaseS = answer.LeaseDuration };
-        user?.Wipe();
-        password?.Wipe();
-        throw new VaultException($"{mount}/{role} gave no leased user and password: is it a dynamic role of the database engine?");
-    }
-
     /// <summary>Makes a lease longer.</summary>
     /// <returns>Seconds that it lasts from now.</returns>
     /// <exception cref="VaultException">Vault says no or is away.</exception>

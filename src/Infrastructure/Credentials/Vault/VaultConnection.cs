@@ -1,151 +1,61 @@
 using System.Net.Http.Headers;
-using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
 using Cavra.Actors.Credentials.Memory;
 
 namespace Cavra.Actors.Credentials.Vault;
 
-/// <summary>
-/// Sends one call to Vault: bounded in time, to the node that answers, and to no host that the settings do not name. Only calls that change nothing
-/// twice are repeated.
-/// </summary>
+/// <summary>Sends calls through <see cref="VaultHttpHandler"/> and reads their answers into locked memory.</summary>
 internal sealed class VaultConnection : IDisposable
 {
-    private const int Tries = 3;
-    private const int MostRedirects = 3;
-    private const int LargestAnswer = 64 * 1024;
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private const int MaxAnswerBytes = 64 * 1024;
     private readonly VaultOptions _options;
-    private readonly VaultNodes _nodes;
     private readonly TimeProvider _time;
-    private readonly HttpClient _http;
+    private readonly VaultHttpHandler _handler;
 
     /// <exception cref="VaultSettingException">The CA's file cannot be read.</exception>
     internal VaultConnection(VaultOptions options, TimeProvider time)
     {
-        (_options, _nodes, _time) = (options, new VaultNodes(options.Addresses), time);
-        var handler = new SocketsHttpHandler
+        (_options, _time, _handler) = (options, time, new VaultHttpHandler(options));
+        Http = new HttpClient(_handler, disposeHandler: false)
         {
-            ConnectTimeout = options.Timeout,
-            // A redirect carries the token: VaultNodes says which ones are followed.
-            AllowAutoRedirect = false,
-            UseProxy = false,
-            PooledConnectionIdleTimeout = TimeSpan.FromSeconds(30),
+            BaseAddress = new Uri(options.Addresses[0], "/v1/"),
+            // The handler enforces the timeout.
+            Timeout = Timeout.InfiniteTimeSpan,
         };
-        if (options.CaFile is { } file)
-            handler.SslOptions = new SslClientAuthenticationOptions { CertificateChainPolicy = Trust(file) };
-        _http = new HttpClient(handler) { Timeout = options.Timeout };
-        _http.DefaultRequestHeaders.TryAddWithoutValidation("X-Vault-Request", "true");
-        if (options.Namespace is { } name)
-            _http.DefaultRequestHeaders.TryAddWithoutValidation("X-Vault-Namespace", name);
     }
 
+    /// <summary>The client of this connection.</summary>
+    internal HttpClient Http { get; }
+
     /// <param name="what">What the call is for, in errors.</param>
-    /// <param name="repeat">Whether a second copy of the call does no harm.</param>
+    /// <param name="repeat">Whether the call is idempotent, so that it may be retried.</param>
     /// <param name="wanted">Paths of the values to keep, e.g. <c>data.data.password</c>.</param>
-    /// <exception cref="VaultException">Vault says no or is away.</exception>
-    internal async Task<VaultAnswer> Send(
+    /// <exception cref="VaultException">Vault refused the call or is unavailable.</exception>
+    internal Task<VaultAnswer> Send(
         HttpMethod method, string path, VaultToken? token, ReadOnlyMemory<byte>? body, string what, bool repeat, CancellationToken cancellationToken,
             params string[] wanted)
     {
-        for (var attempt = 1; ; attempt++)
+        return repeat ? VaultRetry.RunAsync(SendOnceAsync, _time, cancellationToken) : SendOnceAsync();
+
+        async Task<VaultAnswer> SendOnceAsync()
         {
-            try
-            {
-                return await Once(method, path, token, body, what, wanted, cancellationToken);
-            }
-            catch (VaultException error) when (repeat && attempt < Tries && error.IsTransient)
-            {
-                _nodes.Skip();
-                await Task.Delay(Pause * attempt, _time, cancellationToken);
-            }
+            using var request = CreateRequest(method, path, token, body, what);
+            // Headers only: HttpClient would otherwise buffer the secret in managed memory.
+            using var response = await Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
+            return await ReadAnswerAsync(response, what, wanted, cancellationToken);
         }
     }
 
-    public void Dispose() => _http.Dispose();
-
-    private static X509ChainPolicy Trust(string file)
+    public void Dispose()
     {
-        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-        try
-        {
-            policy.CustomTrustStore.ImportFromPemFile(file);
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException or System.Security.Cryptography.CryptographicException)
-        {
-            throw new VaultSettingException("CA_FILE", $"cannot be read: {error.Message}");
-        }
-
-        return policy;
+        Http.Dispose();
+        _handler.Dispose();
     }
 
-    private async Task<VaultAnswer> Once(
-        HttpMethod method, string path, VaultToken? token, ReadOnlyMemory<byte>? body, string what, string[] wanted,
-            CancellationToken cancellationToken)
+    private static HttpRequestMessage CreateRequest(HttpMethod method, string path, VaultToken? token, ReadOnlyMemory<byte>? body, string operation)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(_options.Timeout);
-        try
-        {
-            using var answer = await Reach(() => Request(method, path, token, body), what, limit.Token);
-            if (!answer.IsSuccessStatusCode)
-                throw new VaultException(Explain(what, (int)answer.StatusCode), (int)answer.StatusCode);
-            await using var stream = await answer.Content.ReadAsStreamAsync(limit.Token);
-            using var content = await SecretBuffer.ReadToEnd(stream, LargestAnswer, limit.Token)
-                ?? throw new VaultException($"{what}: Vault's answer is larger than {LargestAnswer} bytes");
-            return content.Length == 0 ? new VaultAnswer() : VaultAnswer.Read(content.GetSpan(), wanted);
-        }
-        catch (Exception error) when (error is HttpRequestException or IOException)
-        {
-            throw new VaultException($"{what}: Vault at {_nodes.Current} cannot be reached");
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw new VaultException($"{what}: Vault at {_nodes.Current} did not answer within {_options.Timeout.TotalSeconds:0} s");
-        }
-        catch (JsonException)
-        {
-            throw new VaultException($"{what}: what answers at {_nodes.Current} does not speak Vault's API");
-        }
-    }
-
-    /// <summary>
-    /// Asks node after node until one takes the call: one that cannot be connected to has not seen it, and a standby that names another has not
-    /// carried it out.
-    /// </summary>
-    private async Task<HttpResponseMessage> Reach(Func<HttpRequestMessage> make, string what, CancellationToken cancellationToken)
-    {
-        for (int redirects = 0, away = 0; ;)
-        {
-            using var request = make();
-            try
-            {
-                // Headers first: HttpClient would gather the whole answer in memory of its own.
-                var answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
-                if ((int)answer.StatusCode is not (307 or 308)) return answer;
-                using (answer)
-                {
-                    if (!_nodes.Follow(answer.Headers.Location))
-                        throw new VaultException(
-                            $"{what}: Vault's standby names {VaultNodes.Shown(answer.Headers.Location)} as the active node, and " +
-                            "CAVRA_VAULT__ADDRESS does not: add it there", (int)answer.StatusCode);
-                    if (++redirects > MostRedirects) throw new VaultException(
-                        $"{what}: Vault's nodes send their callers to one another", (int)answer.StatusCode);
-                }
-            }
-            catch (HttpRequestException error) when (IsUnconnected(error) && ++away < _options.Addresses.Length)
-            {
-                _nodes.Skip();
-            }
-        }
-    }
-
-    private static bool IsUnconnected(HttpRequestException error) =>
-        error.HttpRequestError is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError;
-
-    private HttpRequestMessage Request(HttpMethod method, string path, VaultToken? token, ReadOnlyMemory<byte>? body)
-    {
-        var request = new HttpRequestMessage(method, new Uri(new Uri(_nodes.Current, "/v1/"), path));
+        var request = new HttpRequestMessage(method, new Uri(path, UriKind.Relative));
+        request.Options.Set(VaultHttpHandler.Operation, operation);
+        request.Options.Set(VaultHttpHandler.IsUnbuffered, true);
         if (token is not null)
             request.Headers.TryAddWithoutValidation("X-Vault-Token", token.Value);
         if (body is { } bytes)
@@ -153,13 +63,22 @@ internal sealed class VaultConnection : IDisposable
         return request;
     }
 
-    private static string Explain(string what, int status) => status switch
+    private async Task<VaultAnswer> ReadAnswerAsync(
+        HttpResponseMessage response, string operation, string[] wanted, CancellationToken cancellationToken)
     {
-        400 when what == "the login" => "Vault refused the login (400): check the role and the secret file",
-        403 => $"{what}: Vault refused (403): the role's policy does not allow it, or the secret has expired",
-        404 => $"{what}: Vault has nothing there (404)",
-        429 => $"{what}: Vault is a standby or limits the rate (429)",
-        503 => $"{what}: Vault is sealed or not ready (503)",
-        _ => $"{what}: Vault answered {status}",
-    };
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(_options.Timeout);
+        try
+        {
+            await using var stream = await response.Content.ReadAsStreamAsync(deadline.Token);
+            using var content = await SecretBuffer.ReadToEnd(stream, MaxAnswerBytes, deadline.Token)
+                ?? throw new VaultException($"{operation}: Vault's answer is larger than {MaxAnswerBytes} bytes");
+            return content.Length == 0 ? new VaultAnswer() : VaultAnswer.Read(content.GetSpan(), wanted);
+        }
+        catch (Exception error)
+        {
+            if (_handler.TranslateFailure(error, operation, cancellationToken) is not { } failure) throw;
+            throw failure;
+        }
+    }
 }

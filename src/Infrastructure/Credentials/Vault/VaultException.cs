@@ -1,8 +1,6 @@
 namespace Cavra.Actors.Credentials.Vault;
 
-/// <summary>
-/// Vault refused or could not be asked. The message is our own words with the status: what Vault says could hold what nobody should read.
-/// </summary>
+/// <summary>Vault refused a call or is unavailable. Where the message quotes Vault, the quote is bounded and redacted.</summary>
 public sealed class VaultException : Exception
 {
     /// <summary>Makes one.</summary>
@@ -13,6 +11,9 @@ public sealed class VaultException : Exception
 
     /// <summary>HTTP status, or null when there was no answer.</summary>
     public int? Status { get; }
+
+    /// <summary>The call's <c>request.id</c> in Vault's audit log. Vault returns none with most errors, including 403.</summary>
+    public string? RequestId { get; init; }
 
     /// <summary>Whether the same call may succeed a moment later.</summary>
     public bool IsTransient => Status is null or 412 or 429 or >= 500;

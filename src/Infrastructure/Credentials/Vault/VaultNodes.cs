@@ -11,8 +11,13 @@ internal sealed class VaultNodes(ImmutableArray<Uri> configured)
     /// <summary>The node that is asked now.</summary>
     internal Uri Current => _current;
 
-    /// <summary>Goes on to the next configured node; with one only, back to it.</summary>
-    internal void Skip() => _current = configured[(configured.IndexOf(_current) + 1) % configured.Length];
+    /// <summary>Moves to the next configured node, unless a concurrent call has already left the node that failed.</summary>
+    internal void Skip(Uri failed)
+    {
+        var current = _current;
+        if (Uri.Compare(current, failed, UriComponents.SchemeAndServer, UriFormat.UriEscaped, StringComparison.OrdinalIgnoreCase) == 0)
+            _current = configured[(configured.IndexOf(current) + 1) % configured.Length];
+    }
 
     /// <summary>Goes to the node that a standby names; false when the settings do not know it.</summary>
     internal bool Follow(Uri? location)

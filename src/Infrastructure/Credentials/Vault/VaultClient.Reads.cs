@@ -1,0 +1,81 @@
+namespace Cavra.Actors.Credentials.Vault;
+
+/// <summary>Reads secrets. Their values go straight into locked memory.</summary>
+public sealed partial class VaultClient
+{
+    /// <summary>Reads a field of a KV secret, version 1 or 2.</summary>
+    /// <exception cref="VaultException">Vault refused or is unavailable, or the secret has no text in that field.</exception>
+    public async Task<VaultSecret> ReadKv(VaultToken token, string mount, string path, string field, CancellationToken cancellationToken)
+    {
+        var operation = $"reading {mount}/{path}";
+        var (apiPath, fieldPrefix) = await LocateKvSecretAsync(token, mount, path, operation, cancellationToken);
+        using var answer = await _connection.Send(
+            HttpMethod.Get, apiPath, token, null, operation, repeat: true, cancellationToken, fieldPrefix + field);
+        var value = answer.Take(fieldPrefix + field)
+            ?? throw new VaultException($"the secret {mount}/{path} has no text in the field {field}") { RequestId = answer.RequestId };
+        // The lease_duration of version 1 is only a refresh hint, 32 days by default. There is no lease.
+        return new VaultSecret(value, answer.RequestId);
+    }
+
+    /// <summary>Has the database engine create a user for a role. Never retried, because each call creates another user.</summary>
+    /// <exception cref="VaultException">Vault refused or is unavailable.</exception>
+    public async Task<VaultSecret> ReadDatabase(VaultToken token, string mount, string role, CancellationToken cancellationToken)
+    {
+        using var answer = await _connection.Send(HttpMethod.Get, $"{mount}/creds/{role}", token, null, $"credentials of {mount}/{role}",
+            repeat: false, cancellationToken, "data.username", "data.password");
+        var (user, password) = (answer.Take("data.username"), answer.Take("data.password"));
+        if (user is not null && password is not null && answer.LeaseId.Length > 0)
+            return new VaultSecret(password, answer.RequestId) { User = user, LeaseId = answer.LeaseId, LeaseS = answer.LeaseDuration };
+        user?.Wipe();
+        password?.Wipe();
+        throw new VaultException($"{mount}/{role} gave no leased user and password: is it a dynamic role of the database engine?")
+        {
+            RequestId = answer.RequestId,
+        };
+    }
+
+    /// <summary>Checks that Vault is reachable, initialized and unsealed. It needs no token.</summary>
+    /// <exception cref="VaultException">No configured node is ready.</exception>
+    public async Task CheckHealthAsync(CancellationToken cancellationToken)
+    {
+        const string path = "sys/health?standbyok=true&perfstandbyok=true";
+        for (var node = 1; ; node++)
+        {
+            try
+            {
+                (await _connection.Send(HttpMethod.Get, path, null, null, "checking Vault", repeat: false, cancellationToken)).Dispose();
+                return;
+            }
+            catch (VaultException error) when (error.IsTransient && node < _options.Addresses.Length)
+            {
+                // The handler has moved on to the next node.
+            }
+        }
+    }
+
+    /// <summary>Asks Vault for the secret's mount and KV version, as <c>vault kv get</c> does. Any token with access to the mount may ask.</summary>
+    private async Task<(string ApiPath, string FieldPrefix)> LocateKvSecretAsync(
+        VaultToken token, string mount, string path, string operation, CancellationToken cancellationToken)
+    {
+        var fullPath = $"{mount}/{path}";
+        try
+        {
+            using var answer = await _connection.Send(HttpMethod.Get, "sys/internal/ui/mounts/" + fullPath, token, null, operation, repeat: true,
+                cancellationToken, "data.path", "data.type", "data.options.version");
+            var (actualMount, type) = (Text(answer, "data.path", operation), Text(answer, "data.type", operation));
+            // Without this check, a path such as database/creds/ROLE would create a lease that nobody tracks.
+            if (type is not ("kv" or "generic"))
+                throw new VaultException($"{operation}: the mount {actualMount} is a {type} engine, not a KV engine");
+            using var version = answer.Take("data.options.version");
+            if (version is null || version.GetSpan().SequenceEqual("1"u8)) return (fullPath, "data.");
+            if (fullPath.StartsWith(actualMount, StringComparison.Ordinal))
+                return ($"{actualMount}data/{fullPath[actualMount.Length..]}", "data.data.");
+        }
+        catch (VaultException error) when (error.Status is 403 or 404)
+        {
+            // Assume version 2. If the token has no access, the read reports that, and Vault logs the secret's path.
+        }
+
+        return ($"{mount}/data/{path}", "data.data.");
+    }
+}

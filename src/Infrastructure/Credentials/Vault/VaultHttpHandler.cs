@@ -1,0 +1,163 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Cavra.Actors.Credentials.Vault;
+
+/// <summary>
+/// The transport of every Vault call, including VaultSharp's. It replaces the request's host with the active node, follows redirects to configured
+/// hosts only, trusts the configured CA, enforces the timeout, and adds the namespace and the <see cref="VaultCorrelation"/> id. Every failure,
+/// including an error status, is a <see cref="VaultException"/>. It does not retry: see <see cref="VaultRetry"/>.
+/// </summary>
+public sealed class VaultHttpHandler : DelegatingHandler
+{
+    /// <summary>Names the operation in errors. The default is the request's method and path.</summary>
+    internal static readonly HttpRequestOptionsKey<string> Operation = new("Cavra.Vault.Operation");
+
+    /// <summary>Leaves the response body unread, so that the caller can read it into locked memory. The caller bounds that read.</summary>
+    internal static readonly HttpRequestOptionsKey<bool> IsUnbuffered = new("Cavra.Vault.IsUnbuffered");
+
+    private const int MaxRedirects = 3;
+    private const int MaxBufferedBytes = 1024 * 1024;
+    private readonly VaultOptions _options;
+    private readonly VaultNodes _nodes;
+
+    /// <summary>Creates a handler. It connects on the first call.</summary>
+    /// <param name="configureTls">Adds to the TLS options, for example a client certificate.</param>
+    /// <exception cref="VaultSettingException">The CA file cannot be read.</exception>
+    public VaultHttpHandler(VaultOptions options, Action<SslClientAuthenticationOptions>? configureTls = null)
+        : base(CreateTransport(options, configureTls)) => (_options, _nodes) = (options, new VaultNodes(options.Addresses));
+
+    /// <summary>Converts a transport failure into the error for the operator. Returns null for any other exception.</summary>
+    /// <param name="callerToken">The caller's token: its cancellation is not a timeout.</param>
+    internal VaultException? TranslateFailure(Exception error, string operation, CancellationToken callerToken)
+    {
+        var node = _nodes.Current;
+        var problem = error switch
+        {
+            HttpRequestException { InnerException: AuthenticationException tls } => DescribeTlsFailure(node, tls),
+            HttpRequestException { HttpRequestError: HttpRequestError.ConfigurationLimitExceeded } => "Vault's answer is too large",
+            HttpRequestException or IOException => $"Vault at {node} cannot be reached",
+            OperationCanceledException when !callerToken.IsCancellationRequested =>
+                $"Vault at {node} did not answer within {_options.Timeout.TotalSeconds:0} s",
+            JsonException => $"what answers at {node} does not speak Vault's API",
+            _ => null,
+        };
+        return problem is null ? null : new VaultException($"{operation}: {problem}");
+    }
+
+    /// <inheritdoc/>
+    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        var operation = request.Options.TryGetValue(Operation, out var name) ? name : $"{request.Method} {request.RequestUri!.AbsolutePath}";
+        AddHeaders(request);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(_options.Timeout);
+        HttpResponseMessage? response = null;
+        try
+        {
+            response = await SendToActiveNodeAsync(request, operation, deadline.Token);
+            if (!response.IsSuccessStatusCode) throw await VaultErrors.ReadAsync(request, response, operation, deadline.Token);
+            if (!request.Options.TryGetValue(IsUnbuffered, out _)) await response.Content.LoadIntoBufferAsync(MaxBufferedBytes, deadline.Token);
+            return response;
+        }
+        catch (Exception error)
+        {
+            response?.Dispose();
+            var failure = TranslateFailure(error, operation, cancellationToken);
+            if ((failure ?? error) is VaultException { IsTransient: true }) _nodes.Skip(request.RequestUri!);
+            if (failure is null) throw;
+            throw failure;
+        }
+    }
+
+    private static SocketsHttpHandler CreateTransport(VaultOptions options, Action<SslClientAuthenticationOptions>? configureTls)
+    {
+        var tls = new SslClientAuthenticationOptions { CertificateChainPolicy = options.CaFile is { } file ? LoadTrust(file) : null };
+        configureTls?.Invoke(tls);
+        return new SocketsHttpHandler
+        {
+            ConnectTimeout = options.Timeout,
+            // A redirect carries the token, so VaultNodes decides which ones to follow.
+            AllowAutoRedirect = false,
+            UseProxy = false,
+            PooledConnectionIdleTimeout = TimeSpan.FromSeconds(30),
+            SslOptions = tls,
+        };
+    }
+
+    private static X509ChainPolicy LoadTrust(string file)
+    {
+        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        try
+        {
+            policy.CustomTrustStore.ImportFromPemFile(file);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException)
+        {
+            throw new VaultSettingException("CA_FILE", $"cannot be read: {error.Message}");
+        }
+
+        return policy;
+    }
+
+    private static bool IsConnectFailure(HttpRequestException error) =>
+        error.HttpRequestError is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError;
+
+    private static void SetHeader(HttpRequestMessage request, string name, string value)
+    {
+        request.Headers.Remove(name);
+        request.Headers.TryAddWithoutValidation(name, value);
+    }
+
+    private void AddHeaders(HttpRequestMessage request)
+    {
+        SetHeader(request, "X-Vault-Request", "true");
+        SetHeader(request, "User-Agent", "cavra");
+        SetHeader(request, VaultCorrelation.Header, VaultCorrelation.Current);
+        if (_options.Namespace is { } name) SetHeader(request, "X-Vault-Namespace", name);
+    }
+
+    // Safe for every call: a node that cannot be connected to has not seen it, and a standby that redirects has not executed it.
+    private async Task<HttpResponseMessage> SendToActiveNodeAsync(HttpRequestMessage request, string operation, CancellationToken cancellationToken)
+    {
+        var path = request.RequestUri!.PathAndQuery;
+        for (int redirects = 0, unreachable = 0; ;)
+        {
+            request.RequestUri = new Uri(_nodes.Current.GetLeftPart(UriPartial.Authority) + path);
+            try
+            {
+                var response = await base.SendAsync(request, cancellationToken);
+                var (status, location) = ((int)response.StatusCode, response.Headers.Location);
+                if (status is not (307 or 308)) return response;
+                response.Dispose();
+                if (!_nodes.Follow(location))
+                    throw new VaultException(
+                        $"{operation}: Vault's standby names {VaultNodes.Shown(location)} as the active node, and " +
+                        "CAVRA_VAULT__ADDRESS does not: add it there", status);
+                if (++redirects > MaxRedirects) throw new VaultException($"{operation}: Vault's nodes send their callers to one another", status);
+            }
+            catch (HttpRequestException error) when (IsConnectFailure(error) && ++unreachable < _options.Addresses.Length)
+            {
+                _nodes.Skip(request.RequestUri);
+            }
+        }
+    }
+
+    // .NET reports the validation result only as text, such as "... errors in the certificate chain: PartialChain".
+    private string DescribeTlsFailure(Uri node, AuthenticationException error)
+    {
+        if (!error.Message.Contains("remote certificate", StringComparison.OrdinalIgnoreCase))
+            return $"the TLS handshake with Vault at {node} failed: {error.GetBaseException().Message}";
+        var reason = error.Message[(error.Message.LastIndexOf(':') + 1)..].Trim();
+        var fix = reason switch
+        {
+            _ when reason.Contains("NameMismatch", StringComparison.Ordinal) => "use a host name from the certificate in CAVRA_VAULT__ADDRESS",
+            "NotTimeValid" => "renew the certificate, or correct this machine's clock",
+            _ when _options.CaFile is null => "set CAVRA_VAULT__CA_FILE to the PEM file of its CA",
+            _ => $"check that CAVRA_VAULT__CA_FILE ({_options.CaFile}) contains its CA",
+        };
+        return $"the TLS certificate of Vault at {node} is not trusted ({reason}): {fix}";
+    }
+}
