@@ -14,7 +14,7 @@ internal static class DatabaseHost
     {
         settings.Data.Create();
         PrivateFile.CreateFolder(settings.Data.Logs);
-        using var loggers = LogFiles.Open(settings.Data, settings.Host, configuration);
+        using var loggers = LogFiles.Open(settings, configuration);
         await using var storage = CavraSilo.OpenStorage(configuration, settings.Data.Root, settings.Host, TimeProvider.System, loggers);
         await storage.StartAsync(CancellationToken.None);
         // No host has said where it is: whom the membership names was killed with the whole cluster.

@@ -41,7 +41,7 @@ public sealed partial class ServerHost : IAsyncDisposable
         (_settings, _configuration) = (settings, configuration);
         settings.Data.Create();
         PrivateFile.CreateFolder(settings.Data.Logs);
-        Loggers = Own(LogFiles.Open(settings.Data, settings.Host, configuration));
+        Loggers = Own(LogFiles.Open(settings, configuration));
         _log = Loggers.CreateLogger<ServerHost>();
         var wall = clock ?? (settings.ClockOffset == TimeSpan.Zero ? TimeProvider.System : new OffsetTimeProvider(settings.ClockOffset));
         Time = new SteadyTimeProvider(wall, step => ClockStepped(_log, step));

@@ -48,7 +48,7 @@ internal static partial class WorkerProcess
             if (args is [ConnectorReport.Verb, .. var rest])
                 return await ConnectorReport.Run(rest, Console.Out);
             var settings = WorkerSettings.Read(args, Directory.GetCurrentDirectory());
-            using var logs = WorkerLogs.Open(settings.Agent.Name, settings.Log, settings.LogLevel);
+            using var logs = WorkerLogs.Open(settings.Agent.Name, settings.Log, settings.Configuration);
             using var traces = TraceExport.Start("cavra-worker", settings.Agent.Name);
             using var memory = IdleMemory.Start();
             return await Run(settings, logs);

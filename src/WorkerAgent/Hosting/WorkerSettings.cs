@@ -42,7 +42,8 @@ internal sealed record WorkerSettings
 
     internal string? Log { get; init; }
 
-    internal string? LogLevel { get; init; }
+    /// <summary>The source of the logging settings.</summary>
+    internal required IConfiguration Configuration { get; init; }
 
     internal static string Usage => $$$"""
         Usage: worker --name NAME --api https://HOST:PORT [options]
@@ -66,6 +67,7 @@ internal sealed record WorkerSettings
         Every setting is also an environment variable: CAVRA_WORKER__SEGMENT, CAVRA_OUTPUT__LIMIT, CAVRA_SANDBOX__MAC, CAVRA_SANDBOX__UID,
         CAVRA_SANDBOX__NETWORK_ALLOW, CAVRA_SANDBOX__PROOF_MAX_AGE, CAVRA_POLICY__DATA, CAVRA_REDACTION__PATTERNS, CAVRA_WORKERS__PING, CAVRA_LOG_LEVEL.
         A Vault for credentials: CAVRA_VAULT__ADDRESS, __ROLE_ID, __SECRET_ID_FILE, __CLUSTER and others (docs/guides/credentials.md).
+        Log sinks and levels per category: the Serilog section, reloaded on SIGHUP (docs/guides/logging.md).
         """;
 
     private static string Default(string argument) => WorkerOptionTable.All.Single(o => o.Argument == argument).Default;
@@ -84,6 +86,9 @@ internal sealed record WorkerSettings
         if (noop && !api.All(IsLoopback))
             throw new AgentStartException("--bench-noop-executor is for a development installation on this machine; --api is not a loopback address");
         var own = DataDirectory.From(settings["Data"], currentFolder).Worker(name);
+        var agent = AgentSettings.Read(settings, name, currentFolder);
+        // The settings file can contain the API keys of log sinks, so steps must not read it.
+        if (config is not null) agent = agent with { PrivatePaths = [.. agent.PrivatePaths, At(config, currentFolder)] };
         return new WorkerSettings
         {
             Api = api,
@@ -92,9 +97,9 @@ internal sealed record WorkerSettings
             Authority = At(settings["Worker:Ca"] ?? Path.Combine(own, "ca.crt"), currentFolder),
             Ping = AgentSettings.ReadDuration("CAVRA_WORKERS__PING", settings["Workers:Ping"]) ?? ChannelPing.Interval,
             Log = settings["Worker:Log"] is { } log ? At(log, currentFolder) : null,
-            LogLevel = settings["LOG_LEVEL"],
+            Configuration = settings,
             PolicyData = settings["Policy:Data"] is { Length: > 0 } policy ? At(policy, currentFolder) : null,
-            Agent = AgentSettings.Read(settings, name, currentFolder) with { NoopExecutor = noop },
+            Agent = agent with { NoopExecutor = noop },
         };
     }
 

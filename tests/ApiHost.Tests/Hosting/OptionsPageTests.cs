@@ -33,6 +33,9 @@ public sealed partial class OptionsPageTests
             In the file only: `FeatureFlags` (first values by name), `Directory:Subjects` (a list of `{name, tenant, roles, active}` for quorums),
             `Connectors` ([notifications](../guides/notifications.md)). Traces: `OTEL_EXPORTER_OTLP_ENDPOINT` and the other standard variables.
 
+            The `Serilog` section adds log sinks and sets levels per category, in the file or as `CAVRA_SERILOG__...` variables ([logging](../guides/logging.md)).
+            It also applies to workers, and SIGHUP reloads it.
+
             The client takes an API's address from `CAVRA_API` and a token from `CAVRA_TOKEN`, else both from the installation that `cavra up` runs in this folder.
 
             ## The worker's own

@@ -1,6 +1,8 @@
+using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Logging;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Logging;
@@ -15,7 +17,7 @@ public sealed partial class JsonLinesTests : IDisposable
     public void E05_ValueThatLooksLikeARecord_StaysOneRecord()
     {
         var file = Path.Combine(_folder, "worker.log");
-        using (var logs = WorkerLogs.Open("worker-1", file, null))
+        using (var logs = Open(file))
             LogSample(logs.CreateLogger("Sample"), 7, "a\r\n{\"level\":\"ERROR\"}\u001b[2J", new InvalidOperationException("no\nmore"));
         var line = File.ReadAllLines(file).ShouldHaveSingleItem();
         var record = JsonDocument.Parse(line).RootElement;
@@ -30,7 +32,7 @@ public sealed partial class JsonLinesTests : IDisposable
     public void Code_IsReadWithoutQuotesInTheMessage_AndIsAWordOfTheEventsBeside()
     {
         var file = Path.Combine(_folder, "worker.log");
-        using (var logs = WorkerLogs.Open("worker-1", file, null))
+        using (var logs = Open(file))
             LogEnd(logs.CreateLogger("Sample"), StepReason.ExitCode);
         var record = JsonDocument.Parse(File.ReadAllLines(file).ShouldHaveSingleItem()).RootElement;
         record.GetProperty("message").GetString().ShouldBe("ended: ExitCode");
@@ -41,7 +43,7 @@ public sealed partial class JsonLinesTests : IDisposable
     public void NameThatALibraryGivesAValue_IsNeverASecondTimeInTheLine()
     {
         var file = Path.Combine(_folder, "worker.log");
-        using (var logs = WorkerLogs.Open("worker-1", file, null))
+        using (var logs = Open(file))
         {
             var log = logs.CreateLogger("Sample");
             using (log.BeginScope(new Dictionary<string, object> { ["session_id"] = 1, ["worker_id"] = "outer" }))
@@ -62,7 +64,7 @@ public sealed partial class JsonLinesTests : IDisposable
     public void Null_IsAWordInTheMessage()
     {
         var file = Path.Combine(_folder, "worker.log");
-        using (var logs = WorkerLogs.Open("worker-1", file, null))
+        using (var logs = Open(file))
             LogLibrary(logs.CreateLogger("Sample"), "{Level}", null, "none", 7);
         JsonNode.Parse(File.ReadAllLines(file).ShouldHaveSingleItem())!["message"]!.ToString().ShouldBe("Sending {Level} at null after none in 7");
     }
@@ -70,8 +72,8 @@ public sealed partial class JsonLinesTests : IDisposable
     [Fact]
     public void Levels_OfLibrariesBeginAtWarnings_UnlessMoreIsAskedFor()
     {
-        using var usual = WorkerLogs.Open("worker-1", Path.Combine(_folder, "usual.log"), null);
-        using var debug = WorkerLogs.Open("worker-1", Path.Combine(_folder, "debug.log"), "debug");
+        using var usual = Open(Path.Combine(_folder, "usual.log"));
+        using var debug = Open(Path.Combine(_folder, "debug.log"), "debug");
 
         usual.CreateLogger("Cavra.Actors.Sample").IsEnabled(LogLevel.Information).ShouldBeTrue();
         usual.CreateLogger("Cavra.Actors.Sample").IsEnabled(LogLevel.Debug).ShouldBeFalse();
@@ -83,17 +85,52 @@ public sealed partial class JsonLinesTests : IDisposable
     public void ValueThatCannotBePutIntoWords_FailsNothing_AndSpoilsNoLine()
     {
         var file = Path.Combine(_folder, "worker.log");
-        using (var logs = WorkerLogs.Open("worker-1", file, null))
+        using (var logs = Open(file))
         {
             var log = logs.CreateLogger("Sample");
             using (log.BeginScope(new Dictionary<string, object> { ["broken"] = new Speechless() }))
                 LogEnd(log, StepReason.ExitCode);
+            log.LogInformation("after {Seconds:Q}", 1);
             LogEnd(log, StepReason.Timeout);
         }
 
         File.ReadAllLines(file).Select(line => JsonNode.Parse(line)!["message"]!.ToString())
-            .ShouldBe(["a record could not be written: NotSupportedException", "ended: Timeout"]);
+            .ShouldBe(["ended: ExitCode", "a record could not be written: FormatException", "ended: Timeout"]);
     }
+
+    [Fact]
+    public void ValuesOfEveryKind_AreWrittenAsInEarlierReleases()
+    {
+        var file = Path.Combine(_folder, "worker.log");
+        using var span = new Activity("test").SetParentId("00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01").Start();
+        using (var logs = Open(file))
+        {
+            var log = logs.CreateLogger("Sample");
+            using var scope = log.BeginScope("a scope without fields");
+            log.LogWarning(
+                "{{{Seconds:0.0}}} {Names} {Wait} {IsNew} {Count,3} {SessionId}", 1.26, new[] { "a", "b" }, TimeSpan.FromSeconds(2), true, 5, "42");
+            log.Log(LogLevel.Critical, new(2010, "Event"), new Dictionary<string, object?> { ["to"] = "running" }, null, (_, _) => "no {template}");
+            log.LogWarning("Participant check thread has not completed for {Time}", TimeSpan.FromHours(3));
+        }
+
+        const string Common = """ "category":"Sample","trace_id":"0af7651916cd43dd8448eb211c80319c"}""";
+        File.ReadAllLines(file).Select(line => line[line.IndexOf("\"level\"", StringComparison.Ordinal)..]).ShouldBe([
+            """ "level":"WARN","message":"{1.3} a, b 00:00:02 True   5 42","seconds":1.26,"names":"a, b","wait":"00:00:02","is_new":true,"count":5,"session_id":42,"worker_id":"worker-1","event_id":0,""".Trim() + Common.Trim(),
+            """ "level":"ERROR","message":"no {template}","to":"running","worker_id":"worker-1","event_id":2010,""".Trim() + Common.Trim(),
+        ]);
+    }
+
+    [Fact]
+    public void UnknownLogLevel_StartsAtInfoWithAWarning()
+    {
+        var file = Path.Combine(_folder, "worker.log");
+        using (var logs = Open(file, "loud"))
+            logs.CreateLogger("Sample").IsEnabled(LogLevel.Information).ShouldBeTrue();
+        File.ReadAllLines(file).ShouldHaveSingleItem().ShouldContain("loud");
+    }
+
+    private static ILoggerFactory Open(string file, string? level = null) =>
+        WorkerLogs.Open("worker-1", file, new ConfigurationBuilder().AddInMemoryCollection([new("LOG_LEVEL", level)]).Build());
 
     private sealed class Speechless
     {

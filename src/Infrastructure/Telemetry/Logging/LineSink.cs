@@ -1,5 +1,5 @@
 using System.Buffers;
-using Microsoft.Extensions.Logging;
+using Serilog.Events;
 
 namespace Cavra.Actors.Telemetry.Logging;
 
@@ -130,9 +130,10 @@ public sealed class LineSink : IDisposable
         }
 
         if (dropped == 0) return true;
-        var line = JsonLines.Begin(LogLevel.Warning, $"{dropped} log lines were dropped: the target did not take them in time");
-        line.Add("count", dropped);
-        _taken.Write(line.End());
+        var record = new LogRecord(
+            DateTimeOffset.UtcNow, LogEventLevel.Warning, $"{dropped} log lines were dropped: the target did not take them in time");
+        record.Add("count", dropped);
+        _taken.Write(JsonLines.Format(record));
         return true;
     }
 }

@@ -1,24 +1,25 @@
-using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Silo.Settings;
 using Cavra.Actors.Telemetry.Logging;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Silo.Hosting.Logging;
 
-/// <summary>
-/// Where the host's log lines go: <c>LOGS/api.log</c> (of a host with another name, its own), and standard output when that is not a terminal.
-/// </summary>
+/// <summary>Opens a server's logs: <c>logs/NAME.log</c>, standard output unless it is a terminal, and the configured sinks.</summary>
 internal static class LogFiles
 {
-    /// <summary>The loggers of all hosts in this process.</summary>
-    public static ILoggerFactory Open(DataDirectory data, string host, IConfiguration configuration)
+    public static ILoggerFactory Open(ServerSettings settings, IConfiguration configuration)
     {
-        List<LineSink> sinks = [LineSink.ToFile(Path.Combine(data.Logs, host + ".log"))];
-        if (Console.IsOutputRedirected && configuration["LOG_STDOUT"] != "off") sinks.Add(LineSink.ToStandardOutput());
-        return new LineLoggers(configuration["LOG_LEVEL"], sinks)
+        var service = settings.Role switch
         {
-            // Orleans' watchdog takes the machine's start for its own last look, and at each start warns of a deadlock of hours.
-            IsNoise = static message => message.StartsWith("Participant check thread", StringComparison.Ordinal),
+            ClusterRole.Silo or ClusterRole.Database => "cavra-silo",
+            ClusterRole.Worker => "cavra-worker",
+            _ => "cavra-api",
         };
+        return ServerLogs.Open(configuration, new(service, settings.Host)
+        {
+            File = Path.Combine(settings.Data.Logs, settings.Host + ".log"),
+            UseStandardOutput = Console.IsOutputRedirected && configuration["LOG_STDOUT"] != "off",
+        });
     }
 }

@@ -1,0 +1,32 @@
+using System.Runtime.InteropServices;
+
+namespace Cavra.Actors.Telemetry.Logging;
+
+/// <summary>Handles SIGHUP, which would otherwise end the process.</summary>
+internal static partial class HangupSignal
+{
+    private const int SignalNumber = 1;
+    private const nint DefaultAction = 0;
+    private const string StatusFile = "/proc/self/status";
+    private const string IgnoredSignals = "SigIgn:";
+
+    internal static IDisposable Register(Action handle)
+    {
+        // .NET installs no handler for a signal that the process inherited as ignored, as it does under nohup.
+        if (IsIgnored()) SetAction(SignalNumber, DefaultAction);
+        return PosixSignalRegistration.Create(PosixSignal.SIGHUP, context =>
+        {
+            context.Cancel = true;
+            handle();
+        });
+    }
+
+    private static bool IsIgnored() =>
+        File.Exists(StatusFile)
+        && File.ReadLines(StatusFile).FirstOrDefault(line => line.StartsWith(IgnoredSignals, StringComparison.Ordinal)) is { } mask
+        && (Convert.ToInt32(mask[^1..], 16) & (1 << (SignalNumber - 1))) != 0;
+
+    [LibraryImport("libc", EntryPoint = "signal")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial nint SetAction(int signal, nint action);
+}

@@ -1,0 +1,86 @@
+using Cavra.Actors.Telemetry.Logging.Sinks;
+using Microsoft.Extensions.Configuration;
+
+namespace Cavra.Actors.Telemetry.Logging;
+
+/// <summary>The validated logging settings.</summary>
+/// <remarks>
+/// The section has the layout of Serilog.Settings.Configuration, but that package does not read it. It ignores misspelled sinks and arguments,
+/// loads any assembly that a value names, and cannot limit the queue of the OpenTelemetry sink.
+/// </remarks>
+internal sealed class LogSettings(LogLevels levels)
+{
+    private const int MaxSinks = 8;
+    private static readonly string[] Assemblies = ["Serilog.Sinks.File", "Serilog.Sinks.Seq", "Serilog.Sinks.OpenTelemetry"];
+
+    internal LogLevels Levels => levels;
+
+    internal ImmutableArray<SinkSettings> Sinks { get; private init; } = [];
+
+    /// <summary>Fields that the sinks receive with every record.</summary>
+    internal ImmutableArray<KeyValuePair<string, string>> Properties { get; private init; } = [];
+
+    /// <summary>The raw values behind <see cref="Sinks"/> and <see cref="Properties"/>, to detect a change.</summary>
+    internal ImmutableArray<KeyValuePair<string, string?>> SinkValues { get; private init; } = [];
+
+    /// <exception cref="InvalidDataException">A setting is unknown or invalid.</exception>
+    internal static LogSettings Read(IConfiguration configuration)
+    {
+        var section = configuration.GetSection("Serilog");
+        if (!section.ReadChildren().Any()) return new(LogLevels.Read(configuration["LOG_LEVEL"], minimum: null));
+
+        section.RequireKnownKeys("MinimumLevel", "WriteTo", "Properties", "Using");
+        // Serilog's own examples have a Using list, so accept the assemblies that are built in.
+        if (section.GetSection("Using").ReadChildren().FirstOrDefault(entry => !Assemblies.Contains(entry.Value)) is { } other)
+            throw other.CreateError($"cannot load '{other.Value}'. Only these sinks are available: {string.Join(", ", Assemblies)}.");
+        var (sinks, properties) = (section.GetSection("WriteTo"), section.GetSection("Properties"));
+        if (sinks.ReadChildren().Skip(MaxSinks).Any()) throw sinks.CreateError($"has more than {MaxSinks} sinks.");
+        return new(LogLevels.Read(configuration["LOG_LEVEL"], section.GetSection("MinimumLevel")))
+        {
+            Sinks = [.. sinks.ReadChildren().Select(SinkSettings.Read)],
+            Properties = properties.ReadPairs(),
+            SinkValues = [.. sinks.AsEnumerable(), .. properties.AsEnumerable()],
+        };
+    }
+
+    /// <summary>Reads the settings from a fresh copy of the file. The running configuration is not reloaded: other settings need a restart.</summary>
+    /// <exception cref="InvalidDataException">The file cannot be read, or a setting is unknown or invalid.</exception>
+    internal static LogSettings Reread(IConfiguration configuration)
+    {
+        if (configuration is not IConfigurationRoot root) return Read(configuration);
+        var fresh = new ConfigurationBuilder();
+        foreach (var provider in root.Providers)
+            fresh.AddInMemoryCollection(provider is FileConfigurationProvider file ? ReadFile(file) : CopyValues(provider, parent: null));
+        return Read(fresh.Build());
+    }
+
+    private static IEnumerable<KeyValuePair<string, string?>> CopyValues(IConfigurationProvider provider, string? parent)
+    {
+        foreach (var key in provider.GetChildKeys([], parent).Distinct(StringComparer.OrdinalIgnoreCase))
+        {
+            var path = parent is null ? key : ConfigurationPath.Combine(parent, key);
+            if (provider.TryGet(path, out var value)) yield return new(path, value);
+            foreach (var child in CopyValues(provider, path)) yield return child;
+        }
+    }
+
+    private static IEnumerable<KeyValuePair<string, string?>> ReadFile(FileConfigurationProvider file)
+    {
+        var path = file.Source.FileProvider?.GetFileInfo(file.Source.Path!).PhysicalPath ?? file.Source.Path!;
+        try
+        {
+            using var stream = File.OpenRead(path);
+            return new ConfigurationBuilder().AddJsonStream(stream).Build().AsEnumerable();
+        }
+        catch (JsonException error)
+        {
+#pragma warning disable MA0054 // The parser's message quotes the file, which can contain secrets.
+            throw new InvalidDataException($"{path} is not valid JSON (line {error.LineNumber + 1}).");
+#pragma warning restore MA0054
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or FormatException)
+        {
+            throw new InvalidDataException($"{path} cannot be read: {error.Message}", error);
+        }
+    }
+}

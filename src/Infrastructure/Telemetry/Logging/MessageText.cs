@@ -1,0 +1,49 @@
+using Serilog.Events;
+using Serilog.Parsing;
+
+namespace Cavra.Actors.Telemetry.Logging;
+
+/// <summary>Renders messages as Microsoft.Extensions.Logging does. Serilog's own rendering would put strings in quotes.</summary>
+internal static class MessageText
+{
+    /// <summary>For a log state without a template, Serilog stores the whole message in one property. Returns that property's name.</summary>
+    internal static string? FindMessageProperty(MessageTemplate template) =>
+        template.Text.EndsWith(":l}", StringComparison.Ordinal) && template.Tokens is IReadOnlyList<MessageTemplateToken> and [PropertyToken only]
+            ? only.PropertyName
+            : null;
+
+    internal static string Render(LogEvent logEvent)
+    {
+        var text = new StringBuilder(logEvent.MessageTemplate.Text.Length * 2);
+        foreach (var token in logEvent.MessageTemplate.Tokens)
+        {
+            if (token is not PropertyToken property || !logEvent.Properties.TryGetValue(property.PropertyName, out var value))
+            {
+                text.Append(token.ToString());
+                continue;
+            }
+
+            var word = IsSecret(FieldName.Get(property.PropertyName), value) ? LogRedactor.Mask : Render(value, property.Format) ?? "null";
+            text.Append(property.Alignment switch
+            {
+                null => word,
+                { Direction: AlignmentDirection.Left, Width: var width } => word.PadRight(width),
+                { Width: var width } => word.PadLeft(width),
+            });
+        }
+
+        return text.ToString();
+    }
+
+    internal static string? Render(LogEventPropertyValue value, string? format = null) => value switch
+    {
+        ScalarValue { Value: IFormattable formattable } => formattable.ToString(format, CultureInfo.InvariantCulture),
+        ScalarValue scalar => scalar.Value?.ToString(),
+        SequenceValue sequence => string.Join(", ", sequence.Elements.Select(element => Render(element))),
+        DictionaryValue dictionary => string.Join(", ", dictionary.Elements.Select(pair => $"[{Render(pair.Key)}, {Render(pair.Value)}]")),
+        _ => value.ToString(),
+    };
+
+    /// <summary>Whether the value is masked because of its name alone.</summary>
+    internal static bool IsSecret(FieldName name, LogEventPropertyValue value) => name.IsSecret && value is not ScalarValue { Value: null or bool };
+}

@@ -1,0 +1,46 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.Telemetry.Logging;
+using Microsoft.Extensions.Configuration;
+
+namespace Cavra.Actors.WorkerAgent.Tests.Logging;
+
+/// <summary>A temporary folder with a settings file and the logs that it configures.</summary>
+internal sealed class LogFolder : IDisposable
+{
+    private static readonly TimeSpan Generous = TimeSpan.FromMinutes(2);
+
+    internal string Root { get; } = Directory.CreateTempSubdirectory("cavra-log-").FullName;
+
+    internal string SettingsFile => Path.Combine(Root, "settings.json");
+
+    internal TimeSpan FlushTimeout { get; set; } = Generous;
+
+    public void Dispose() => Directory.Delete(Root, recursive: true);
+
+    /// <param name="section">The members of the Serilog section. ROOT stands for this folder.</param>
+    internal void WriteSettings(string section) =>
+        File.WriteAllText(SettingsFile, $$"""{"Serilog": { {{section.Replace("ROOT", Root, StringComparison.Ordinal)}} } }""");
+
+    /// <param name="variables">Settings that override the file, as environment variables do.</param>
+    internal ServerLogs Open(string section, string process = "api", params KeyValuePair<string, string?>[] variables)
+    {
+        WriteSettings(section);
+        return ServerLogs.Open(
+            new ConfigurationBuilder().AddJsonFile(SettingsFile).AddInMemoryCollection(variables).Build(),
+            new("cavra-api", process) { File = Path.Combine(Root, process + ".log"), FlushTimeout = FlushTimeout });
+    }
+
+    internal string Read(string name = "api.log") => Path.Combine(Root, name) is var path && File.Exists(path) ? File.ReadAllText(path) : "";
+
+    internal List<JsonNode> ReadRecords(string name = "api.log") =>
+        [.. Read(name).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonNode.Parse(line)!)];
+
+    internal List<string> ReadMessages(string name = "api.log") => [.. ReadRecords(name).Select(record => record["message"]!.ToString())];
+
+    internal async Task WaitForAsync(string text, string name = "api.log")
+    {
+        using var timeout = new CancellationTokenSource(Generous);
+        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
+        while (!Read(name).Contains(text, StringComparison.Ordinal)) await tick.WaitForNextTickAsync(timeout.Token);
+    }
+}

@@ -1,0 +1,94 @@
+using System.Diagnostics;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Installation.Keys;
+using Cavra.Actors.Testing.Keys;
+using Cavra.Actors.WorkerAgent.Hosting;
+using Cavra.Actors.WorkerAgent.Tests.Channel;
+
+namespace Cavra.Actors.WorkerAgent.Tests.Logging;
+
+/// <summary>The logging settings of a real worker process, with real signals.</summary>
+[Trait("Tier", "Slow")]
+public sealed class LogReloadProcessTests : IDisposable
+{
+    private readonly LogFolder _folder = new();
+    private Process? _worker;
+
+    public void Dispose()
+    {
+        _worker?.Kill();
+        _worker?.WaitForExit();
+        _worker?.Dispose();
+        _folder.Dispose();
+    }
+
+    [Theory]
+    [InlineData("env")]
+    [InlineData("nohup")]
+    public async Task Sighup_ReloadsLevelsAndSinks_SurvivesABadFile_AndSigtermFlushes(string launcher)
+    {
+        using var authority = TestAuthority.LoadOrCreate(new DataDirectory(Path.Combine(_folder.Root, "installation")), TimeProvider.System);
+        authority.Enroll(Path.Combine(_folder.Root, "keys"), "worker-1", WorkerAuthority.EveryTenant, DateTimeOffset.UtcNow);
+        await using var server = await KestrelStandIn.Start(new StandIn(), authority, batch: true);
+        await using var seq = await LogServerStandIn.StartAsync();
+        _folder.WriteSettings("");
+        var worker = StartWorker(launcher, server.Address.ToString());
+        await _folder.WaitForAsync($"\"pid\":{worker.Id}", "worker.log");
+
+        _folder.WriteSettings($$"""
+            "MinimumLevel": {"Default": "Fatal", "Override": {"Worker": "Information"} },
+            "WriteTo": [{"Name": "Seq", "Args": {"serverUrl": "{{seq.Url}}"} }]
+            """);
+        await SignalAsync(worker, "HUP");
+        await _folder.WaitForAsync("Reloaded the logging settings", "worker.log");
+        _folder.WriteSettings(""" "WriteTo": ["Sqe"] """);
+        await SignalAsync(worker, "HUP");
+        await _folder.WaitForAsync("Could not reload the logging settings", "worker.log");
+        await SignalAsync(worker, "TERM");
+        await worker.WaitForExitAsync().WaitAsync(StandIn.Generous);
+
+        worker.ExitCode.ShouldBe(0);
+        var records = _folder.ReadRecords("worker.log").SkipWhile(record => (int)record["event_id"]! != 9400).ToList();
+        records[^1]["category"]!.ToString().ShouldBe("Worker");
+        seq.Text.ShouldContain("Sqe");
+        seq.Text.ShouldContain(records[^1]["message"]!.ToString());
+    }
+
+    [Fact]
+    public async Task MisspelledSinkInAVariable_StopsTheStart()
+    {
+        _folder.WriteSettings("");
+        var worker = StartWorker("env", "https://127.0.0.1:1", "CAVRA_SERILOG__WRITETO__0__NAME=Sqe");
+        var error = await worker.StandardError.ReadToEndAsync().WaitAsync(StandIn.Generous);
+        await worker.WaitForExitAsync().WaitAsync(StandIn.Generous);
+        (worker.ExitCode, error).ShouldBe((2, "worker: Serilog:WriteTo:0:Name must be File, Seq or OpenTelemetry, not 'Sqe'.\n"));
+    }
+
+    [Fact]
+    public void SettingsFile_IsHiddenFromSteps()
+    {
+        _folder.WriteSettings("");
+        WorkerSettings.Read(["--name", "worker-1", "--api", "https://127.0.0.1:1", "--config", "settings.json"], _folder.Root)
+            .Agent.PrivatePaths.ShouldContain(_folder.SettingsFile);
+    }
+
+    private static async Task SignalAsync(Process process, string signal)
+    {
+        using var kill = Process.Start("/bin/sh", ["-c", $"kill -{signal} {process.Id}"]);
+        await kill.WaitForExitAsync();
+    }
+
+    private Process StartWorker(string launcher, string api, params string[] variables) => _worker = Process.Start(new ProcessStartInfo(
+        launcher,
+        [
+            .. variables, "dotnet", Path.Combine(AppContext.BaseDirectory, "Cavra.Actors.WorkerAgent.dll"), "--name", "worker-1", "--api", api,
+            "--cert", "keys/worker.crt", "--key", "keys/worker.key", "--ca", "keys/ca.crt", "--data", "data", "--log", "worker.log",
+            "--config", _folder.SettingsFile,
+        ])
+    {
+        RedirectStandardError = true,
+        RedirectStandardOutput = true,
+        WorkingDirectory = _folder.Root,
+        UseShellExecute = false,
+    })!;
+}
