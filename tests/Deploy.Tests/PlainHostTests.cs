@@ -54,6 +54,14 @@ public partial class PlainHostTests
     }
 
     [Fact]
+    public void EveryUnit_ReloadsWithSighup()
+    {
+        var units = Directory.GetFiles(DeployFiles.At("systemd"), "*.service");
+        units.ShouldNotBeEmpty();
+        foreach (var unit in units) File.ReadLines(unit).ShouldContain("ExecReload=/bin/sh -c 'kill -HUP ${MAINPID}'", unit);
+    }
+
+    [Fact]
     public void Prepare_MakesACertificateOfItsCaAndSettings_AndKeepsThem()
     {
         var folder = Directory.CreateTempSubdirectory("cavra-deploy-").FullName;
