@@ -94,13 +94,13 @@ public static class CavraSilo
         services.AddSingleton(s => s.GetRequiredService<SiloStorage>().Secrets.Values);
         services.AddSingleton<HostListening>();
         services.AddHosted<IRegistryDirectory<AcceptedPolicy>, AcceptedPolicies>();
+        services.AddHosted<IClusterFormat, ClusterFormat>();
         // A worker asks the grains: it has no directories, and no key that signs evidence.
         if (settings.Cluster.Role == ClusterRole.Worker) return services.AddGrains(settings);
         services.AddHosted<IOnCallSchedules, OnCallSchedules>();
         services.AddSingleton<IChangeRecords, ChangeRecordReader>();
         services.AddSingleton<IPlanThreads, PlanThreads>();
         services.AddHosted<ISubjectDirectory, SubjectDirectory>();
-        services.AddHosted<IClusterFormat, ClusterFormat>();
         services.AddDirectory(s => s.Credentials);
         services.AddDirectory(s => s.Hosts);
         services.AddSingleton<HostEditor>();

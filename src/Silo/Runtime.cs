@@ -1,12 +1,17 @@
+using Cavra.Actors.Assurance;
 using Cavra.Actors.Silo.Changes;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Settings;
+using Cavra.Actors.Silo.Streams;
 using Cavra.Actors.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Npgsql;
 using Orleans.Configuration;
 using Orleans.Dashboard;
+using Orleans.Providers;
+using Orleans.Serialization;
+using Orleans.Storage;
 
 namespace Cavra.Actors.Silo;
 
@@ -33,6 +38,7 @@ internal static class Runtime
         if (cluster.IsClient) return services.AddOrleansClient(client => AddClient(client, settings)).AddHostedService<ChangePublisher>();
         // Started in this order: reminders are there before the grains, and deaths are looked for in a membership that this silo has joined.
         services.AddHostedService<ReminderMove>();
+        services.AddHostedService<SubscriptionCleanup>();
         var ports = new HeldPorts(cluster);
         services.AddOrleans(silo => AddSilo(silo, settings, ports));
         services.AddHostedService(_ => ports);
@@ -67,16 +73,25 @@ internal static class Runtime
         }
 
         if (cluster.HasDashboard) silo.AddDashboard(Watch);
-        silo.UseDatabase(static services => services.GetRequiredService<SiloStorage>().Storage);
+        UseDatabase(silo);
+        silo.AddEventStreams();
     }
 
-    /// <summary>Reminders in the database.</summary>
-    /// <param name="silo">The silo.</param>
-    /// <param name="storage">The database, open.</param>
-    internal static void UseDatabase(this ISiloBuilder silo, Func<IServiceProvider, PostgresStorage> storage)
+    /// <summary>Stores reminders, stream subscriptions and audit schedules in the database, whichever store holds the membership.</summary>
+    private static void UseDatabase(ISiloBuilder silo)
     {
-        silo.UseAdoNetReminderService(o => o.Configure<IServiceProvider>((options, services) =>
-            (options.Invariant, options.ConnectionString) = (Invariant, ConnectionString(storage(services)))));
+        silo.UseAdoNetReminderService(o => o.Configure<SiloStorage>((options, storage) =>
+            (options.Invariant, options.ConnectionString) = (Invariant, ConnectionString(storage.Storage))));
+        foreach (var name in (string[])[ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME, AuditSchedule.StorageName])
+        {
+            silo.AddAdoNetGrainStorage(name, o => o.Configure<SiloStorage, Serializer>((options, storage, serializer) =>
+            {
+                (options.Invariant, options.ConnectionString) = (Invariant, ConnectionString(storage.Storage));
+                options.DeleteStateOnClear = true;
+                // The default JSON serializer stores C# type names. This one stores aliases, which survive renames.
+                options.GrainStorageSerializer = new OrleansGrainStorageSerializer(serializer);
+            }));
+        }
     }
 
     private static void AddClient(IClientBuilder client, SiloSettings settings)
@@ -96,6 +111,7 @@ internal static class Runtime
         client.Configure<GatewayOptions>(o => o.GatewayListRefreshPeriod = cluster.DeadAfter);
         client.Configure<ClientMessagingOptions>(o => o.ResponseTimeout = ClientPatience);
         if (cluster.Tls is { } tls) client.UseTls(Certificates(client.Services, tls).Configure);
+        client.AddEventStreams();
         client.UseConnectionRetryFilter<SiloConnectionRetryFilter>();
         if (cluster is { HasDashboard: true, Role: ClusterRole.Client }) client.AddDashboard(Watch);
     }
@@ -123,7 +139,7 @@ internal static class Runtime
     }
 
     // The providers name their tables without a schema (migration 0050). They share one pool, which leaves the server's connections to the storage.
-    private static string ConnectionString(PostgresStorage storage) => new NpgsqlConnectionStringBuilder(storage.WriterConnectionString)
+    internal static string ConnectionString(PostgresStorage storage) => new NpgsqlConnectionStringBuilder(storage.WriterConnectionString)
     {
         SearchPath = "orleans",
         ApplicationName = "cavra-orleans",

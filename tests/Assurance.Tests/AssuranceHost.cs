@@ -56,5 +56,5 @@ internal sealed class AssuranceHost : StoredSilo
         .AddSingleton(new AssuranceOptions(_liveRetries));
 
     protected override void AddGrains(VirtualSiloOptions options) =>
-        options.AddGrain<DrillScheduleGrain>().AddGrain<AuditDeliveryGrain>().AddGrain<AuditWorkerGrain>();
+        options.AddGrain<DrillScheduleGrain>().AddGrain<AuditDeliveryGrain>().AddGrain<AuditWorkerGrain>().AddGrain<AuditScheduleGrain>();
 }

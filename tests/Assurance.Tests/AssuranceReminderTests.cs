@@ -86,6 +86,24 @@ public class AssuranceReminderTests
         host.Connectors.Told.Count.ShouldBe(2, "it has arrived");
     }
 
+    [Theory]
+    [InlineData(true, "hourly", 0)]
+    [InlineData(false, "every_60_minutes", 1)]
+    public async Task ScheduledRun_AfterARestart_UsesTheStoredSettings_OrDefaultsForAReminderOfTheLastRelease(
+        bool hasStoredSettings, string cadence, int selected)
+    {
+        await using var host = await StartAsync();
+        await FailedDelivery(host);
+        (await host.Worker.Run(Run(enabled: true) with { Policy = new(RetryDelayMinutes: 600) })).Refusal.ShouldBeNull();
+        if (!hasStoredSettings) host.GrainStorage.Clear();
+
+        await host.RestartAsync();
+        host.Time.Advance(TimeSpan.FromHours(1));
+
+        var run = (await host.Rows(AssuranceNames.WorkerRun, 2))[0]["acknowledgement_audit_delivery_worker_run"]!;
+        ((string)run["schedule"]!["cadence"]!, (int)run["summary"]!["selected_retry_count"]!).ShouldBe((cadence, selected));
+    }
+
     private static async Task FailedDelivery(AssuranceHost host)
     {
         host.Connectors.Answers = false;

@@ -1,73 +1,98 @@
-using Cavra.Actors.Application.Operations;
+using System.Collections.Concurrent;
 using Cavra.Actors.Approvals;
-using Cavra.Actors.Changes;
-using Cavra.Actors.Domain.Sessions;
-using Cavra.Actors.Domain.Sessions.Views;
-using Cavra.Actors.Domain.Workers;
+using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Storage;
+using Cavra.Actors.Streams;
 using Cavra.Actors.Testing.Postgres;
 using Cavra.Actors.Workers;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging.Abstractions;
 using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Cluster;
 
-/// <summary>
-/// Every grain for real over PostgreSQL, on the runtime of this build, with robot workers at the channel. <see cref="CrashAsync"/> is a killed
-/// process and its next start.
-/// </summary>
+/// <summary>A <see cref="GrainCluster"/> on its own PostgreSQL database, with robot workers and an inbox for the events of followed runs.</summary>
 internal sealed class WholeCluster : IAsyncDisposable
 {
+    public const string Inbox = "test";
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
-    // A hint may be lost with the silo that had it; readers look for themselves after a while, as the API host does.
-    private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1);
-    // Robots send no heartbeats.
-    private static readonly WorkerTiming Trusting = new() { OfflineAfter = TimeSpan.FromHours(2) };
-    // The workers have no channel to a stranger, which must not take them for lost while a test looks at something else.
-    private static readonly WorkerTiming Patient = Trusting with { FailoverGrace = TimeSpan.FromHours(1) };
-    private readonly TestDatabase? _database;
-    private readonly PostgresStorage _storage;
-    private readonly GrainCluster _grains;
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+
+    private readonly DirectoryInfo _data;
+    private readonly bool _ownsDatabase;
     private readonly List<RobotWorker> _robots = [];
     // A reference does not keep its object.
     private readonly List<IAgentChannel> _channels = [];
-    private readonly Dictionary<IChangeFollower, IChangeFollower> _followers = [];
 
-    private WholeCluster(TestDatabase? database, PostgresStorage storage, GrainCluster grains) =>
-        (_database, _storage, _grains) = (database, storage, grains);
+    private WholeCluster(TestDatabase database, DirectoryInfo data, bool ownsDatabase, GrainCluster servers) =>
+        (Database, _data, _ownsDatabase, Servers) = (database, data, ownsDatabase, servers);
 
-    public PostgresStorage Storage => _storage;
+    public TestDatabase Database { get; }
+    public GrainCluster Servers { get; }
+    public PostgresStorage Storage => Servers.ClientServices.GetRequiredService<SiloStorage>().Storage;
     public IReadOnlyList<RobotWorker> Robots => _robots;
 
-    private IClusterClient Grains => _grains.Client;
+    /// <summary>Everything that has arrived in <see cref="Inbox"/>.</summary>
+    public ConcurrentQueue<RunUpdate> Updates { get; } = new();
 
-    public static async Task<WholeCluster> StartAsync()
-    {
-        var database = await TestDatabase.CreateAsync();
-        var storage = await PostgresStorage.OpenAsync(
-            database.OwnerConnectionString, new(), history => SessionHistoryFold.View(history), TimeProvider.System, NullLoggerFactory.Instance);
-        return new(database, storage, await GrainCluster.StartAsync(storage, Services(storage, Trusting)));
-    }
+    private IClusterClient Grains => Servers.Client;
+
+    public static async Task<WholeCluster> StartAsync(ClusterSetup? setup = null) =>
+        await StartAsync(await TestDatabase.CreateAsync(), Directory.CreateTempSubdirectory("cavra-cluster-"), ownsDatabase: true, setup ?? new());
 
     /// <summary>A second cluster that knows nothing of this one, on the same database: whatever membership should prevent, this is it.</summary>
-    public async Task<WholeCluster> StartStrangerAsync() => new(null, _storage, await GrainCluster.StartAsync(_storage, Services(_storage, Patient)));
+    // The workers have no channel to a stranger, which must not take them for lost while a test looks at something else.
+    public Task<WholeCluster> StartStrangerAsync() =>
+        StartAsync(Database, _data, ownsDatabase: false, new() { Settings = { ["WORKERS:FAILOVER_GRACE"] = "1h" } });
+
+    public static async Task WaitUntilAsync(Func<Task<bool>> condition)
+    {
+        using var timeout = new CancellationTokenSource(Patience);
+        using var poll = new PeriodicTimer(PollInterval);
+        while (!await condition())
+        {
+            if (timeout.IsCancellationRequested) throw new TimeoutException($"The condition was not met within {Patience}.");
+            await poll.WaitForNextTickAsync();
+        }
+    }
 
     public IExecutionSession Session(long number) => Grains.GetGrain<IExecutionSession>(number);
 
     public IApprovalTask Approval(string id) => Grains.GetGrain<IApprovalTask>(id);
 
-    /// <summary>Follows a tenant's changes, as an API host does: again after a silo died.</summary>
-    public Task FollowChanges(string tenant, IChangeFollower follower)
+    public IAgentWorker Worker(string id) => Grains.GetGrain<IAgentWorker>(id);
+
+    public Task DeactivateAsync(IAddressable grain) => Servers.Host.DeactivateAsync(grain).WaitAsync(Patience);
+
+    public async Task StartRunAsync(long number, SessionPlan plan)
     {
-        _followers.TryAdd(follower, Grains.CreateObjectReference<IChangeFollower>(follower));
-        return WaitedOut(() => Grains.GetGrain<IChangeFeed>(tenant).Follow(_followers[follower]));
+        // The database stores each plan once, by its digest.
+        var command = new CreateSession { Actor = Operator, TicketId = $"INC-{number}", Plan = plan with { Digest = $"plan-{number}" } };
+        (await Session(number).Execute(command)).Refusal.ShouldBeNull();
     }
 
-    public Task TellChange(string tenant, Change change) => Grains.GetGrain<IChangeFeed>(tenant).Tell([change]);
+    /// <summary>Makes a run publish to <see cref="Inbox"/>, or renews that.</summary>
+    public Task FollowAsync(long number) => WaitedOut(() => Grains.GetGrain<IRunPublisher>(number).FollowAsync(new(Inbox, 1)));
+
+    /// <summary>Waits until a run's stored events after the given one have all arrived in <see cref="Inbox"/>.</summary>
+    public async Task WaitForStreamedEventsAsync(long number, long afterEventId)
+    {
+        var expected = (await EventsAsync(number)).Select(e => e.EventId).Where(id => id > afterEventId).ToList();
+        expected.ShouldNotBeEmpty();
+        var streamed = Updates.Where(update => update.Session.Value == number).SelectMany(update => update.News.Events).Select(e => e.EventId);
+        await WaitUntilAsync(() => Task.FromResult(!expected.Except(streamed).Any()));
+    }
+
+    /// <summary>Waits until a run's n-th approval is stored. It activates no grain.</summary>
+    public async Task<Approval> WaitForApprovalAsync(long number, int ordinal)
+    {
+        Approval? approval = null;
+        await WaitForRunAsync(number, async () => (approval = await Storage.Approvals.Load(ApprovalId.For(new(number), ordinal))) is not null);
+        return approval!;
+    }
 
     public async Task<RobotWorker> AddWorkerAsync(string id, int room = 4, Func<Cavra.Actors.Workers.Channel.CommandFrame, StepOutcome>? run = null)
     {
@@ -89,46 +114,55 @@ internal sealed class WholeCluster : IAsyncDisposable
 
     public async Task CrashAsync()
     {
-        await _grains.CrashAsync();
+        await Servers.CrashAsync();
         foreach (var robot in _robots) await WaitedOut(() => ConnectAsync(robot));
         await WaitedOut(() => Grains.GetGrain<IRecovery>("all").Sweep());
     }
 
-    /// <summary>Completes when the session's state is one of those wanted; asks again when it tells of news.</summary>
+    /// <summary>Follows a run until it is in one of the given states.</summary>
     public async Task<SessionView> UntilAsync(long number, params SessionState[] wanted)
     {
-        using var patience = new CancellationTokenSource(Patience);
-        var follower = new Follower();
-        var reference = Grains.CreateObjectReference<ISessionFollower>(follower);
-        while (true)
+        SessionView? view = null;
+        await WaitForRunAsync(number, async () =>
         {
-            SessionView? view = null;
-            // Again each time: whom it followed may have died with its silo.
-            await WaitedOut(() => Session(number).Follow(reference));
+            await FollowAsync(number);
             await WaitedOut(async () => view = await Session(number).View());
-            if (view is not null && wanted.Contains(view.State))
-            {
-                Grains.DeleteObjectReference<ISessionFollower>(reference);
-                return view;
-            }
-
-            if (patience.IsCancellationRequested)
-                throw new TimeoutException(
-                    $"session {number} is {view?.State} after {Patience}: {string.Join(", ", (await EventsAsync(number)).Select(e => e.EventType))}"
-                );
-            await follower.News.WaitAsync(LookAgain);
-        }
+            return view is not null && wanted.Contains(view.State);
+        });
+        return view!;
     }
 
     public async Task<ImmutableArray<StoredEvent>> EventsAsync(long number) =>
-        await _storage.Sessions.Events(Demo, new(number), 0, 1000, CancellationToken.None);
+        await Storage.Sessions.Events(Demo, new(number), 0, 1000, CancellationToken.None);
 
     public async ValueTask DisposeAsync()
     {
-        await _grains.DisposeAsync();
-        if (_database is null) return;
-        await _storage.DisposeAsync();
-        await _database.DisposeAsync();
+        await Servers.DisposeAsync();
+        if (!_ownsDatabase) return;
+        await Database.DisposeAsync();
+        _data.Delete(recursive: true);
+    }
+
+    private static async Task<WholeCluster> StartAsync(TestDatabase database, DirectoryInfo data, bool ownsDatabase, ClusterSetup setup)
+    {
+        var servers = await GrainCluster.StartAsync(database.OwnerConnectionString, data.FullName, setup);
+        var cluster = new WholeCluster(database, data, ownsDatabase, servers);
+        var inbox = servers.ClientServices.GetRequiredService<IEventSubscriber>().SubscribeToInbox(Inbox, cluster.Updates.Enqueue);
+        await inbox.Established.WaitAsync(Patience);
+        return cluster;
+    }
+
+    private async Task WaitForRunAsync(long number, Func<Task<bool>> condition)
+    {
+        try
+        {
+            await WaitUntilAsync(condition);
+        }
+        catch (TimeoutException e)
+        {
+            var events = (await EventsAsync(number)).Select(stored => $"{stored.EventType} {stored.Payload}");
+            throw new TimeoutException($"Run {number} has these events:\n{string.Join('\n', events)}", e);
+        }
     }
 
     private async Task ConnectAsync(RobotWorker robot)
@@ -139,17 +173,6 @@ internal sealed class WholeCluster : IAsyncDisposable
             .GetGrain<IAgentWorker>(robot.Id.Value)
             .OpenChannel(Guid.NewGuid().ToString("N"), reference, TransportChannel.InProcess);
         reply.Refusal.ShouldBeNull();
-    }
-
-    private sealed class Follower : ISessionFollower
-    {
-        public SemaphoreSlim News { get; } = new(0);
-
-        public Task Committed(SessionNews news)
-        {
-            News.Release();
-            return Task.CompletedTask;
-        }
     }
 
     // As a host does: what a silo held when it died is asked again until another has it.
@@ -170,16 +193,4 @@ internal sealed class WholeCluster : IAsyncDisposable
             }
         }
     }
-
-    private static Action<IServiceCollection> Services(PostgresStorage storage, WorkerTiming timing) => services => services
-        .AddSingleton(storage.Journal)
-        .AddSingleton(storage.Audit)
-        .AddSingleton(storage.Targets)
-        .AddSingleton(storage.Workers)
-        .AddSingleton(storage.Approvals)
-        .AddSingleton(storage.FeatureFlags)
-        .AddSingleton(storage.Recovery)
-        .AddSingleton(new SessionOptions { RestartGrace = TimeSpan.FromSeconds(20) })
-        .AddSingleton(timing)
-        .AddSingleton(new FeatureFlagDefaults());
 }

@@ -3,8 +3,8 @@ using Cavra.Actors.Identity;
 namespace Cavra.Actors.Changes;
 
 /// <summary>
-/// Passes hints about changes from the hosts that store them to the API hosts that have readers. Key: the tenant. It stores nothing:
-/// a change whose hint was lost is found in the database.
+/// Passes changes to API hosts that observe it, while the cluster has servers without streams (<see cref="Streams.EventStreams.UsesStreams"/>).
+/// The key is the tenant. It stores nothing: readers find lost changes in the database.
 /// </summary>
 [Alias("cavra.IChangeFeed")]
 public interface IChangeFeed : IGrainWithStringKey

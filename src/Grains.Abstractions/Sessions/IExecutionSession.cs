@@ -57,7 +57,7 @@ public interface IExecutionSession : IGrainWithIntegerKey
 
     /// <summary>
     /// Tells the follower of every commit from now on, until it cannot be told, leaves, or this activation ends: followers ask again now
-    /// and then. Repeats do no harm.
+    /// and then. Repeats do no harm. Used only while the cluster has servers without <see cref="Streams.IRunPublisher"/>.
     /// </summary>
     [Alias("Follow"), AlwaysInterleave]
     Task Follow(ISessionFollower follower);

@@ -16,6 +16,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Streams;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
@@ -29,7 +30,7 @@ namespace Cavra.Actors.Grains.Sessions;
 /// </summary>
 [GrainType("executionsession")]
 [CollectionAgeLimit(Minutes = 2)]
-internal sealed class ExecutionSession : Grain, IExecutionSession, IRemindable, ISessionListener
+internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher, IRemindable, ISessionListener
 {
     private readonly SessionContext _context;
     private readonly StoredSession _stored;
@@ -43,6 +44,8 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRemindable, 
     private readonly SessionVoting _voting;
     private readonly SessionFollowers _followers;
     private readonly IClusterFormat? _format;
+    private readonly IEventPublisher? _publisher;
+    private InboxFollowers? _inboxes;
     private TaskCompletionSource? _end;
 
     public ExecutionSession(
@@ -58,10 +61,11 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRemindable, 
         IClusterFormat? format = null,
         WallClock? wall = null,
         IChangeRecords? changeRecords = null,
-        IRegistryDirectory<InventoryHost>? hosts = null
+        IRegistryDirectory<InventoryHost>? hosts = null,
+        IEventPublisher? publisher = null
     )
     {
-        _format = format;
+        (_format, _publisher) = (format, publisher);
         _context = new(new(this.GetPrimaryKeyLong()), GrainFactory, time, options, log, wall);
         _stored = new(_context, journal, this, policy, telemetry, hasSecondJudge: judge is not null, format);
         _deadlines = new(_context, _stored, this, Tick, DelayDeactivation);
@@ -208,6 +212,19 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRemindable, 
         return Task.CompletedTask;
     }
 
+    public Task FollowAsync(RunFollower follower)
+    {
+        _inboxes ??= new(_context.Id, _followers, _publisher ?? throw new InvalidOperationException("This silo has no streams."), _context.Time);
+        _inboxes.AddOrRenew(follower);
+        return Task.CompletedTask;
+    }
+
+    public Task UnfollowAsync(RunFollower follower)
+    {
+        _inboxes?.Remove(follower);
+        return Task.CompletedTask;
+    }
+
     public async Task Nudge()
     {
         if (await _stored.Refresh()) await _effects.Apply();
@@ -264,6 +281,7 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRemindable, 
     void ISessionListener.Committed(Session? before, Session after, ImmutableArray<StoredEvent> events)
     {
         _effects.NoteCommit(before, after);
+        _inboxes?.RemoveExpired();
         _followers.Tell(events);
         AnswerWaiters();
     }

@@ -1,39 +1,57 @@
 using Cavra.Actors.Changes;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Silo.Lifetime;
+using Cavra.Actors.Streams;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Silo.Changes;
 
 /// <summary>
-/// Passes on what this process has stored, at most four times a second: the first change at once, those of the next moment together.
+/// Publishes the changes that this process has stored, at most four times a second. The first change goes out at once, and later ones are batched.
 /// </summary>
-internal sealed partial class ChangePublisher(SiloStorage storage, IGrainFactory grains, TimeProvider time, ILogger<ChangePublisher> log)
-    : BackgroundService
+/// <param name="publisher">Null in a process that is not a silo.</param>
+internal sealed partial class ChangePublisher(
+    SiloStorage storage, IGrainFactory grains, IClusterFormat format, TimeProvider time, ILogger<ChangePublisher> log,
+    IEventPublisher? publisher = null) : BackgroundService
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan BatchInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan PublishTimeout = TimeSpan.FromSeconds(1);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         while (!stoppingToken.IsCancellationRequested)
         {
             await storage.Changes.Some(stoppingToken);
-            foreach (var (tenant, changes) in storage.Changes.Take())
-            {
-                try
-                {
-                    await grains.GetGrain<IChangeFeed>(tenant.Value).Tell(changes);
-                }
-                catch (Exception e) when (!stoppingToken.IsCancellationRequested)
-                {
-                    LogNotTold(tenant.Value, e.Message);
-                }
-            }
-
-            await Task.Delay(Pause, time, stoppingToken);
+            // Not awaited, so that one tenant's stream cannot delay the others.
+            foreach (var (tenant, changes) in storage.Changes.Take()) _ = PublishOrRequeueAsync(tenant, changes);
+            await Task.Delay(BatchInterval, time, stoppingToken);
         }
     }
 
-    [LoggerMessage(2508, LogLevel.Debug, "tenant {TenantId}: readers could not be told of changes and find them in the database: {Reason}")]
-    private partial void LogNotTold(string tenantId, string reason);
+    private async Task PublishOrRequeueAsync(TenantId tenant, ImmutableArray<Change> changes)
+    {
+        try
+        {
+            var publishing = PublishAsync(tenant, changes);
+            publishing.Ignore();
+            await publishing.WaitAsync(PublishTimeout, time);
+        }
+        catch (Exception e)
+        {
+            // The outbox is bounded, and readers ignore duplicates.
+            LogPublishFailed(tenant.Value, e.Message);
+            foreach (var change in changes) storage.Changes.Add(tenant, change);
+        }
+    }
+
+    private Task PublishAsync(TenantId tenant, ImmutableArray<Change> changes)
+    {
+        if (!format.UsesStreams()) return grains.GetGrain<IChangeFeed>(tenant.Value).Tell(changes);
+        return publisher?.PublishChangesAsync(tenant, changes) ?? grains.GetGrain<IChangeRelay>(tenant.Value).PublishAsync(changes);
+    }
+
+    [LoggerMessage(2508, LogLevel.Debug, "tenant {TenantId}: cannot publish changes; retrying: {Reason}")]
+    private partial void LogPublishFailed(string tenantId, string reason);
 }

@@ -1,23 +1,54 @@
 using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Executions;
 
+/// <summary>These feeds are not started, so they never compare with the table: an event that arrives was published by the run.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class SessionFeedsTests(ApiFixture fixture)
 {
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+
+    private int _tickets;
+
+    private IServiceProvider Services => fixture.Host.Api.Services;
+
+    [Fact]
+    public async Task FormatLevelRises_FeedsSwitchFromObserversToTheInbox_AndBothDeliver()
+    {
+        var format = new SettableFormat { Level = FormatLevel.Sixth };
+        using var feeds = ActivatorUtilities.CreateInstance<SessionFeeds>(Services, format);
+        var tenant = fixture.NewTenant();
+        await tenant.HarmlessRunbook();
+        await using var observed = await feeds.Join(await StartRunAsync(tenant));
+        format.Level = FormatLevel.Seventh;
+        await using var streamed = await feeds.Join(await StartRunAsync(tenant));
+
+        foreach (var feed in (SessionFeed[])[observed.Feed, streamed.Feed])
+        {
+            var changed = feed.After(long.MaxValue).Changed!;
+            (await tenant.Operator.Post($"/api/v1/executions/{feed.Head.SessionId}/cancel", new { reason = "test" })).Status.ShouldBeLessThan(300);
+            await changed.WaitAsync(Timeout);
+        }
+
+        (observed.Feed.Reference is not null, observed.Feed.Follower is not null).ShouldBe((true, false));
+        (streamed.Feed.Reference is not null, streamed.Feed.Follower is not null).ShouldBe((false, true));
+        await feeds.StopAsync(CancellationToken.None);
+    }
+
     // Without an answer the session waits for half a minute, and the host logs an error for a page that somebody closed.
     [Fact]
     public async Task News_ThatWasOnItsWayWhenTheLastReaderLeft_IsStillAnswered()
     {
+        using var feeds = ActivatorUtilities.CreateInstance<SessionFeeds>(Services, new SettableFormat { Level = FormatLevel.Sixth });
         var tenant = fixture.NewTenant();
         await tenant.HarmlessRunbook();
-        var id = await tenant.Start("rb-harmless");
-        var follower = await JoinAndLeave(new TenantId(tenant.Name), new SessionId(id));
+        var follower = await JoinAndLeave(feeds, await StartRunAsync(tenant));
 
         // Orleans keeps nothing alive that it calls. On another stack, which has no trace of the reader.
         await Task.Yield();
@@ -26,11 +57,15 @@ public sealed class SessionFeedsTests(ApiFixture fixture)
         await follower.Committed(new SessionNews(1, [])).WaitAsync(TimeSpan.FromSeconds(10));
     }
 
-    private async Task<ISessionFollower> JoinAndLeave(TenantId tenant, SessionId session)
+    private static async Task<ISessionFollower> JoinAndLeave(SessionFeeds feeds, SessionHead head)
     {
-        var services = fixture.Host.Api.Services;
-        var head = await services.GetRequiredService<ISessionReader>().Head(tenant, session, CancellationToken.None);
-        await using var lease = await services.GetRequiredService<SessionFeeds>().Join(head.ShouldNotBeNull());
+        await using var lease = await feeds.Join(head);
         return lease.Feed.Reference.ShouldNotBeNull();
+    }
+
+    private async Task<SessionHead> StartRunAsync(Tenant tenant)
+    {
+        var id = new SessionId(await tenant.Start("rb-harmless", $"INC-{++_tickets}"));
+        return (await Services.GetRequiredService<ISessionReader>().Head(new(tenant.Name), id, CancellationToken.None)).ShouldNotBeNull();
     }
 }

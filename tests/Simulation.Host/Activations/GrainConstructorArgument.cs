@@ -11,6 +11,9 @@ internal static class GrainConstructorArgument
         var type = parameter.ParameterType;
         if (parameter.GetCustomAttribute<FromKeyedServicesAttribute>() is { } keyed)
             return activation => ((IKeyedServiceProvider)activation.ActivationServices).GetRequiredKeyedService(type, keyed.Key);
+        if (parameter.GetCustomAttribute<PersistentStateAttribute>() is { } state)
+            return activation => activation.ActivationServices.GetRequiredService<MemoryGrainStorage>()
+                .Load(type.GenericTypeArguments[0], activation.GrainId, state.StateName);
         if (parameter.HasDefaultValue)
             return activation => activation.ActivationServices.GetService(type) ?? parameter.DefaultValue;
         return activation => activation.ActivationServices.GetRequiredService(type);

@@ -19,6 +19,9 @@ public abstract class StoredSilo(TestStorage storage, ManualTimeProvider time) :
     /// <summary>The reminders, which outlive the process.</summary>
     public MemoryReminders Reminders { get; } = new();
 
+    /// <summary>The grains' persistent state, which outlives the process.</summary>
+    public MemoryGrainStorage GrainStorage { get; } = new();
+
     /// <summary>The silo that runs now.</summary>
     public VirtualSilo Grains => _services!.GetRequiredService<VirtualSilo>();
 
@@ -61,7 +64,7 @@ public abstract class StoredSilo(TestStorage storage, ManualTimeProvider time) :
     {
         var services = new ServiceCollection();
         services.AddLogging();
-        services.AddSingleton<TimeProvider>(Time).AddSingleton<IReminderStore>(Reminders);
+        services.AddSingleton<TimeProvider>(Time).AddSingleton<IReminderStore>(Reminders).AddSingleton(GrainStorage);
         AddServices(services);
         services.AddVirtualSilo(options =>
         {

@@ -51,7 +51,7 @@ internal sealed class ChangeRoutes(
 
         try
         {
-            using var lease = readers.Join(caller.Actor.Tenant);
+            using var lease = await readers.JoinAsync(caller.Actor.Tenant);
             using var watch = authenticator.Watch(caller);
             using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping, watch.Refused);
             // Read before the answer begins, so that a database that is away is a 503.

@@ -6,12 +6,30 @@ namespace Cavra.Actors.ApiHost.Endpoints.Changes;
 internal sealed class TenantReaders(DateTimeOffset now)
 {
     private static readonly TimeSpan Remembered = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(2);
+    private readonly DateTimeOffset _since = now;
     private readonly Lock _gate = new();
     private readonly HashSet<PendingChanges> _readers = [];
     private readonly Dictionary<(string Type, string? Id), DateTimeOffset> _told = [];
 
     /// <summary>Up to when the database was read.</summary>
     public DateTimeOffset ComparedAt { get; set; } = now;
+
+    /// <summary>Counts the comparisons that found undelivered changes.</summary>
+    public MissedMessages Misses { get; } = new();
+
+    /// <summary>
+    /// Whether the stream should have delivered one of these stored changes by now. Only unknown items count: a run's output updates its row without
+    /// publishing a change.
+    /// </summary>
+    public bool HasMissed(ImmutableArray<Change> stored, DateTimeOffset now)
+    {
+        lock (_gate)
+        {
+            return stored.Any(change => change.At > _since && change.At < now - DeliveryTimeout
+                && !_told.ContainsKey((change.Type, change.Id)) && !_told.ContainsKey((change.Type, null)));
+        }
+    }
 
     /// <summary>Adds a reader.</summary>
     public void Add(PendingChanges reader)

@@ -24,9 +24,10 @@ internal sealed partial class AuditWorkerGrain(
     private readonly AssuranceService _assurance = new(store, reader, connectors, time);
 
     private const string ReminderName = "audit-worker";
-    private static readonly DeliveryOrder ByItself = new([], 2, TimeSpan.FromSeconds(5));
 
     private TenantId Tenant => new(this.GetPrimaryKeyString());
+
+    private IAuditSchedule Schedule => GrainFactory.GetGrain<IAuditSchedule>(AuditSchedule.GetKey(Tenant));
 
     public async Task<AssuranceReply> PlanRetries(AssuranceRequest request, RetryPolicy policy)
     {
@@ -133,13 +134,17 @@ internal sealed partial class AuditWorkerGrain(
     public async Task ReceiveReminder(string reminderName, TickStatus status)
     {
         var minutes = Math.Clamp((int)status.Period.TotalMinutes, 1, WorkerRules.MostMinutes);
+        // Older servers set the reminder without storing settings, so stored settings for another interval are out of date.
+        var schedule = await Schedule.GetAsync() is { } stored && stored.IntervalMinutes == minutes ? stored : CreateDefaultSchedule(minutes);
         var request = new AssuranceRequest(Actor.System(Tenant), "schedule", null);
         var reply = await Run(
-            new(request, !options.LiveRetries, 25, new RetryPolicy(), minutes, Enabled: true, $"every_{minutes}_minutes", ByItself)
-        );
+            new(request, !options.LiveRetries, schedule.MaxRetries, schedule.Policy, minutes, Enabled: true, schedule.Cadence, schedule.Order));
         if (reply.Refusal is { } refusal)
             LogTickRefused(Tenant.Value, refusal.Detail);
     }
+
+    private static AuditSchedule CreateDefaultSchedule(int minutes) =>
+        new(minutes, MaxRetries: 25, new RetryPolicy(), $"every_{minutes}_minutes", new([], Retries: 2, TimeSpan.FromSeconds(5)));
 
     private async Task<JsonObject> Carry(RunAuditWorker command, WorkerRun run, RetryDecision decision)
     {
@@ -222,8 +227,15 @@ internal sealed partial class AuditWorkerGrain(
         try
         {
             var interval = TimeSpan.FromMinutes(command.IntervalMinutes);
-            if (command.Enabled) await this.RegisterOrUpdateReminder(ReminderName, interval, interval);
-            else if (await this.GetReminder(ReminderName) is { } reminder) await this.UnregisterReminder(reminder);
+            if (command.Enabled)
+            {
+                await Schedule.SetAsync(new(command.IntervalMinutes, command.MaxRetries, command.Policy, command.Cadence, command.Order));
+                await this.RegisterOrUpdateReminder(ReminderName, interval, interval);
+                return;
+            }
+
+            if (await this.GetReminder(ReminderName) is { } reminder) await this.UnregisterReminder(reminder);
+            await Schedule.ClearAsync();
         }
         catch (Exception e)
         {

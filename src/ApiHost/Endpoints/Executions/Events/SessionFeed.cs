@@ -1,6 +1,7 @@
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Streams;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
@@ -30,7 +31,10 @@ internal sealed class SessionFeed(SessionHead head) : ISessionFollower
     /// <summary>Readers that hold the feed; kept by <see cref="SessionFeeds"/> under its lock.</summary>
     public int Readers { get; set; }
 
-    /// <summary>What the session calls; null until the feed begins.</summary>
+    /// <summary>The feed's registration with its run; null until it follows through the inbox.</summary>
+    public RunFollower? Follower { get; set; }
+
+    /// <summary>The feed's observer reference; null unless it has followed as an observer.</summary>
     public ISessionFollower? Reference { get; set; }
 
     /// <summary>Completes when the feed knows where the session stands.</summary>
@@ -54,11 +58,16 @@ internal sealed class SessionFeed(SessionHead head) : ISessionFollower
         }
     }
 
-    /// <inheritdoc/>
-    public Task Committed(SessionNews news)
+    /// <summary>Adds a run's new events. Duplicates and late messages are ignored.</summary>
+    public void Receive(SessionNews news)
     {
         if (!news.Events.IsEmpty) Publish(news.Events);
         Advance(news.LastEventId);
+    }
+
+    Task ISessionFollower.Committed(SessionNews news)
+    {
+        Receive(news);
         return Task.CompletedTask;
     }
 

@@ -1,24 +1,39 @@
+using Cavra.Actors.ApiHost.Endpoints.Changes;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
-using Cavra.Actors.Sessions;
+using Cavra.Actors.Streams;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
 /// <summary>
-/// The feeds of this host, one per session that anybody reads; each follows its session. Every five seconds quiet feeds are compared with the table
-/// and follow anew, so that a silo that died delays an event and never hides it.
+/// The feeds of this host, one for each run that has readers. Runs publish their events to this host's inbox stream. Every five seconds all feeds
+/// renew their registration and quiet ones are compared with the table, so a dead silo delays an event but never hides it.
 /// </summary>
-internal sealed partial class SessionFeeds(IClusterClient cluster, ISessionReader reader, TimeProvider time, ILogger<SessionFeeds> logger)
-    : BackgroundService
+internal sealed partial class SessionFeeds : BackgroundService
 {
     private static readonly TimeSpan CheckEvery = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
     private readonly Lock _gate = new();
     private readonly Dictionary<SessionId, SessionFeed> _feeds = [];
+    private readonly MissedMessages _misses = new();
+    private readonly RunInbox _inbox;
+    private readonly RunObservers _observers;
+    private readonly IClusterClient _cluster;
+    private readonly IClusterFormat _format;
+    private readonly ISessionReader _reader;
+    private readonly TimeProvider _time;
+    private readonly ILogger _logger;
+    private long _lastFeedNumber;
 
-    // Orleans does not keep alive what it calls, so these do.
-    private List<SessionFeed> _left = [];
-    private List<SessionFeed> _leftBefore = [];
+    public SessionFeeds(
+        IEventSubscriber subscriber, IClusterClient cluster, IClusterFormat format, ISessionReader reader, TimeProvider time,
+        ILogger<SessionFeeds> logger)
+    {
+        (_cluster, _format, _reader, _time, _logger) = (cluster, format, reader, time, logger);
+        _inbox = new(subscriber, Deliver, time);
+        _observers = new(cluster);
+    }
 
     /// <summary>Joins a session's feed; what happens from now on is signalled. Dispose the lease to leave.</summary>
     public async Task<Lease> Join(SessionHead head)
@@ -47,35 +62,55 @@ internal sealed partial class SessionFeeds(IClusterClient cluster, ISessionReade
     }
 
     /// <inheritdoc/>
+    public override async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await base.StopAsync(cancellationToken);
+        await _inbox.CloseAsync();
+    }
+
+    /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var tick = new PeriodicTimer(CheckEvery, time);
+        using var tick = new PeriodicTimer(CheckEvery, _time);
         while (await tick.WaitForNextTickAsync(stoppingToken))
         {
-            SessionFeed[] quiet;
-            List<SessionFeed> over;
-            lock (_gate)
-            {
-                quiet = [.. _feeds.Values.Where(f => f.WasQuiet())];
-                (over, _leftBefore, _left) = (_leftBefore, _left, []);
-            }
+            SessionFeed[] feeds;
+            lock (_gate) feeds = [.. _feeds.Values];
+            _observers.ReleaseClosed();
+            // Not awaited: one silo that does not respond must not delay the other feeds.
+            foreach (var feed in feeds) _ = Follow(feed);
+            var hasMissed = await CompareAsync([.. feeds.Where(feed => feed.Started.Task.IsCompleted && feed.WasQuiet())], stoppingToken);
+            if (hasMissed && _misses.RecordMiss(_time.GetUtcNow())) _inbox.Replace();
+        }
+    }
 
-            foreach (var feed in over) LetGo(feed);
-            foreach (var feed in quiet)
+    /// <summary>Advances feeds to the table's position. Returns true if any was behind.</summary>
+    private async Task<bool> CompareAsync(SessionFeed[] feeds, CancellationToken cancellationToken)
+    {
+        var hasMissed = false;
+        foreach (var feed in feeds)
+        {
+            try
             {
-                // Not waited for: one silo that does not answer must not keep the other feeds.
-                _ = Follow(feed);
-                try
-                {
-                    if (await reader.Head(feed.Head.TenantId, feed.Head.SessionId, stoppingToken) is { } head) feed.Advance(head.LastEventSeq);
-                }
-                catch (Exception e) when (e is not OperationCanceledException)
-                {
-                    CheckFailed(feed.Head.SessionId.Value, e.Message);
-                    break;
-                }
+                if (await _reader.Head(feed.Head.TenantId, feed.Head.SessionId, cancellationToken) is not { } head) continue;
+                hasMissed |= head.LastEventSeq > feed.Last;
+                feed.Advance(head.LastEventSeq);
+            }
+            catch (Exception e) when (e is not OperationCanceledException)
+            {
+                CheckFailed(feed.Head.SessionId.Value, e.Message);
+                break;
             }
         }
+
+        return hasMissed;
+    }
+
+    private void Deliver(RunUpdate update)
+    {
+        SessionFeed? feed;
+        lock (_gate) _feeds.TryGetValue(update.Session, out feed);
+        feed?.Receive(update.News);
     }
 
     // Followed first, then asked where the session stands: between the two nothing can be missed.
@@ -83,10 +118,9 @@ internal sealed partial class SessionFeeds(IClusterClient cluster, ISessionReade
     {
         try
         {
-            feed.Reference = cluster.CreateObjectReference<ISessionFollower>(feed);
             // A silo that is away delays the first events by seconds; the table has them.
-            await Follow(feed).WaitAsync(LongestWait, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            var head = await reader.Head(feed.Head.TenantId, feed.Head.SessionId, CancellationToken.None);
+            await Follow(feed).WaitAsync(LongestWait, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var head = await _reader.Head(feed.Head.TenantId, feed.Head.SessionId, CancellationToken.None);
             feed.Advance(head?.LastEventSeq ?? feed.Head.LastEventSeq);
             feed.Started.TrySetResult(true);
         }
@@ -99,10 +133,10 @@ internal sealed partial class SessionFeeds(IClusterClient cluster, ISessionReade
 
     private async Task Follow(SessionFeed feed)
     {
-        if (feed.Reference is not { } reference || !feed.BeginsToFollow()) return;
+        if (!feed.BeginsToFollow()) return;
         try
         {
-            await Session(feed).Follow(reference);
+            await (_format.UsesStreams() ? FollowThroughInboxAsync(feed) : _observers.FollowAsync(feed));
         }
         catch (Exception e)
         {
@@ -114,6 +148,15 @@ internal sealed partial class SessionFeeds(IClusterClient cluster, ISessionReade
         }
     }
 
+    private async Task FollowThroughInboxAsync(SessionFeed feed)
+    {
+        var inbox = await _inbox.OpenAsync();
+        var previous = feed.Follower;
+        var follower = feed.Follower = previous?.Inbox == inbox ? previous : new(inbox, Interlocked.Increment(ref _lastFeedNumber));
+        await GetRun(feed).FollowAsync(follower);
+        if (previous is not null && previous != follower) await GetRun(feed).UnfollowAsync(previous);
+    }
+
     private async ValueTask Leave(SessionFeed feed)
     {
         lock (_gate)
@@ -123,10 +166,10 @@ internal sealed partial class SessionFeeds(IClusterClient cluster, ISessionReade
             _feeds.Remove(feed.Head.SessionId);
         }
 
-        if (feed.Reference is not { } reference) return;
         try
         {
-            await Session(feed).Unfollow(reference);
+            await _observers.UnfollowAsync(feed);
+            if (feed.Follower is { } follower) await GetRun(feed).UnfollowAsync(follower);
         }
         catch (Exception e)
         {
@@ -134,25 +177,11 @@ internal sealed partial class SessionFeeds(IClusterClient cluster, ISessionReade
         }
         finally
         {
-            // News that the session sent before it heard of this may still be on its way: it gets its answer for some seconds.
             feed.Forget();
-            lock (_gate) _left.Add(feed);
         }
     }
 
-    private void LetGo(SessionFeed feed)
-    {
-        try
-        {
-            cluster.DeleteObjectReference<ISessionFollower>(feed.Reference!);
-        }
-        catch (ArgumentException)
-        {
-            // Orleans has let it go already.
-        }
-    }
-
-    private IExecutionSession Session(SessionFeed feed) => cluster.GetGrain<IExecutionSession>(feed.Head.SessionId.Value);
+    private IRunPublisher GetRun(SessionFeed feed) => _cluster.GetGrain<IRunPublisher>(feed.Head.SessionId.Value);
 
     /// <summary>A reader's hold on a feed.</summary>
     internal sealed class Lease(SessionFeeds owner, SessionFeed feed) : IAsyncDisposable

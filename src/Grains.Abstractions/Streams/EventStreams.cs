@@ -1,0 +1,20 @@
+using Cavra.Actors.Changes;
+using Cavra.Actors.Operations;
+
+namespace Cavra.Actors.Streams;
+
+/// <summary>Rules that the publishers and subscribers of event streams share.</summary>
+public static class EventStreams
+{
+    /// <summary>
+    /// An API host stops using an inbox at this age. Silos rely on it when they delete the stored subscriptions of much older inboxes.
+    /// </summary>
+    public static readonly TimeSpan MaxInboxAge = TimeSpan.FromDays(7);
+
+    /// <summary>Whether all servers support streams. Until they do, events go to grain observers.</summary>
+    public static bool UsesStreams(this IClusterFormat format) => format.Level >= FormatLevel.Seventh;
+}
+
+/// <summary>A message in a tenant's change stream.</summary>
+[GenerateSerializer, Alias("cavra.change-batch"), Immutable]
+public sealed record ChangeBatch(ImmutableArray<Change> Changes);

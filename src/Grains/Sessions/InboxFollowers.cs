@@ -1,0 +1,43 @@
+using Cavra.Actors.Identity;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Streams;
+
+namespace Cavra.Actors.Grains.Sessions;
+
+/// <summary>
+/// The API hosts that follow a run through their inbox streams. Publishing succeeds even if a host is dead, so a follower expires unless its host
+/// renews it.
+/// </summary>
+internal sealed class InboxFollowers(SessionId session, SessionFollowers followers, IEventPublisher publisher, TimeProvider time)
+{
+    internal static readonly TimeSpan RenewalTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly Dictionary<RunFollower, (InboxWriter Writer, DateTimeOffset ExpiresAt)> _leases = [];
+
+    public void AddOrRenew(RunFollower follower)
+    {
+        RemoveExpired();
+        var writer = _leases.TryGetValue(follower, out var lease) ? lease.Writer : new(session, follower.Inbox, publisher);
+        _leases[follower] = (writer, time.GetUtcNow() + RenewalTimeout);
+        followers.Add(writer);
+    }
+
+    public void Remove(RunFollower follower)
+    {
+        if (_leases.Remove(follower, out var lease)) followers.Remove(lease.Writer);
+    }
+
+    public void RemoveExpired()
+    {
+        var now = time.GetUtcNow();
+        foreach (var (follower, lease) in _leases)
+        {
+            if (lease.ExpiresAt <= now) Remove(follower);
+        }
+    }
+
+    private sealed class InboxWriter(SessionId session, string inbox, IEventPublisher publisher) : ISessionFollower
+    {
+        public Task Committed(SessionNews news) => publisher.PublishRunUpdateAsync(inbox, new(session, news));
+    }
+}

@@ -1,0 +1,11 @@
+using Cavra.Actors.Operations;
+
+namespace Cavra.Actors.ApiHost.Tests.Support;
+
+/// <summary>A cluster format level that a test sets.</summary>
+internal sealed class SettableFormat : IClusterFormat
+{
+    public int Level { get; set; }
+
+    public Task<ImmutableArray<FormatMember>> Members(CancellationToken cancellationToken) => Task.FromResult(ImmutableArray<FormatMember>.Empty);
+}

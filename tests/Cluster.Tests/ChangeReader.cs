@@ -1,0 +1,42 @@
+using System.Collections.Concurrent;
+using Cavra.Actors.Changes;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Silo.Lifetime;
+using Cavra.Actors.Streams;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cavra.Actors.Cluster;
+
+/// <summary>Subscribes to a tenant's change stream. Unlike an API host, it never reads the database, so a lost message stays lost.</summary>
+internal sealed class ChangeReader
+{
+    private readonly ConcurrentQueue<string> _received = new();
+
+    private ChangeReader(IServiceProvider server, string tenant)
+    {
+        Tenant = new(tenant);
+        Subscription = server.GetRequiredService<IEventSubscriber>().SubscribeToChanges(Tenant, changes =>
+        {
+            foreach (var change in changes) _received.Enqueue(change.Id!);
+        });
+    }
+
+    public TenantId Tenant { get; }
+
+    public IEventSubscription Subscription { get; }
+
+    public IEnumerable<string> Received => _received.Distinct();
+
+    public static async Task<ChangeReader> SubscribeAsync(IServiceProvider server, string tenant)
+    {
+        var reader = new ChangeReader(server, tenant);
+        await reader.Subscription.Established.WaitAsync(WholeCluster.Patience);
+        return reader;
+    }
+
+    /// <summary>Reports a change on a server, as its storage does after a commit.</summary>
+    public static void Publish(IServiceProvider server, TenantId tenant, string id) =>
+        server.GetRequiredService<SiloStorage>().Changes.Add(tenant, new(ChangeTypes.Run, id, DateTimeOffset.UtcNow));
+
+    public Task WaitForAsync(params string[] ids) => WholeCluster.WaitUntilAsync(() => Task.FromResult(!ids.Except(_received).Any()));
+}

@@ -1,0 +1,110 @@
+using Cavra.Actors.Changes;
+using Cavra.Actors.Grains.Sessions;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Journal;
+using Cavra.Actors.Silo.Streams;
+using Cavra.Actors.Streams;
+using Cavra.Actors.Testing;
+using Orleans.Streams;
+
+namespace Cavra.Actors.Cluster;
+
+/// <summary>Dead or slow subscribers cannot make a silo hold or publish messages without limit.</summary>
+[Trait("Tier", "Fast")]
+public sealed class StreamLimitTests
+{
+    private static readonly StreamId Inbox = StreamNames.GetInboxId("a");
+
+    [Theory]
+    [InlineData(10_000, 1, MessageBuffer.MaxCount)]
+    [InlineData(100, 256 * 1024, 15)]
+    public async Task QueueOverItsLimit_KeepsTheNewestMessages(int count, int characters, int kept)
+    {
+        var queue = new LocalQueue();
+        var update = CreateUpdate(characters);
+        for (var i = 0; i < count; i++) queue.Add(Inbox, update);
+
+        var messages = await queue.GetQueueMessagesAsync(int.MaxValue, CancellationToken.None);
+
+        messages.Select(m => (int)m.SequenceToken.SequenceNumber).ShouldBe(Enumerable.Range(count - kept + 1, kept));
+    }
+
+    [Fact]
+    public async Task EmptyQueue_ReadWaitsForAMessage()
+    {
+        var queue = new LocalQueue();
+        var read = queue.GetQueueMessagesAsync(10, CancellationToken.None);
+        read.IsCompleted.ShouldBeFalse();
+
+        queue.Add(Inbox, CreateUpdate(1));
+
+        (await read.WaitAsync(WholeCluster.Patience)).ShouldHaveSingleItem();
+    }
+
+    [Fact]
+    public void SlowSubscriber_LosesItsOldestMessages_AndOthersLoseNone()
+    {
+        var cache = new DeliveryCache();
+        using var slow = cache.GetCacheCursor(Inbox, null);
+        using var fast = cache.GetCacheCursor(Inbox, null);
+        var update = CreateUpdate(256 * 1024);
+
+        for (var sequence = 1; sequence <= 100; sequence++)
+        {
+            cache.AddToCache([new StreamMessage(Inbox, sequence, update), new StreamMessage(StreamNames.GetInboxId("b"), sequence, update)]);
+            Drain(fast).ShouldBe([sequence]);
+        }
+
+        cache.IsUnderPressure().ShouldBeFalse();
+        Drain(slow).ShouldBe(Enumerable.Range(86, 15));
+    }
+
+    [Fact]
+    public void FollowerThatIsNotRenewed_Expires_AndAnEarlierFeedsUnfollowDoesNotRemoveALaterOne()
+    {
+        var (time, publisher, followers) = (new ManualTimeProvider(), new RecordingPublisher(), new SessionFollowers(e => throw e));
+        var inboxes = new InboxFollowers(new(1), followers, publisher, time);
+        foreach (var follower in (RunFollower[])[new("dead", 1), new("live", 1), new("live", 2)]) inboxes.AddOrRenew(follower);
+        inboxes.Remove(new("live", 1));
+        time.Advance(InboxFollowers.RenewalTimeout / 2);
+        inboxes.AddOrRenew(new("live", 2));
+        time.Advance(InboxFollowers.RenewalTimeout / 2);
+
+        inboxes.RemoveExpired();
+        followers.Tell(CreateUpdate(1).News.Events);
+
+        publisher.Inboxes.ShouldBe(["live"]);
+    }
+
+    private static List<int> Drain(IQueueCacheCursor cursor)
+    {
+        List<int> sequences = [];
+        while (cursor.MoveNextWithResult().Kind == QueueCacheCursorMoveResultKind.Success)
+            sequences.Add((int)cursor.GetCurrent(out _)!.SequenceToken.SequenceNumber);
+        return sequences;
+    }
+
+    private static RunUpdate CreateUpdate(int characters) => new(new(1), new(1, [new StoredEvent
+    {
+        SessionId = new(1),
+        EventId = 1,
+        EventType = "step.output",
+        Payload = new('x', characters),
+        Actor = "system",
+        CreatedAt = SessionGiven.T0,
+        Hash = [],
+    }]));
+
+    private sealed class RecordingPublisher : IEventPublisher
+    {
+        public List<string> Inboxes { get; } = [];
+
+        public Task PublishChangesAsync(TenantId tenant, ImmutableArray<Change> changes) => throw new NotSupportedException();
+
+        public Task PublishRunUpdateAsync(string inbox, RunUpdate update)
+        {
+            Inboxes.Add(inbox);
+            return Task.CompletedTask;
+        }
+    }
+}
