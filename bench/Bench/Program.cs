@@ -10,7 +10,10 @@ IScenario[] fleets = [new Fleet()];
 IScenario[] peers = [new Peers()];
 
 // These take minutes, one needs a C compiler too: they run when named.
-IScenario[] clusters = [new ClusterRuns(), new SiloFailover(), new RestartWithLiveSessions(), new Years(), new Trials(), new Client(), new AtRest()];
+IScenario[] clusters =
+[
+    new ClusterRuns(), new SiloFailover(), new StreamFailover(), new RestartWithLiveSessions(), new Years(), new Trials(), new Client(), new AtRest(),
+];
 
 var known = string.Join(", ", all.Concat(peers).Concat(fleets).Concat(clusters).Select(s => s.Name));
 var only = new Option<string[]>("--only") { Description = "scenarios to run: " + known, AllowMultipleArgumentsPerToken = true };

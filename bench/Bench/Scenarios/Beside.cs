@@ -44,7 +44,7 @@ internal sealed class Beside(string checkout) : IScenario
         for (var n = 0; n < Rounds; n++)
             foreach (var side in n % 2 == 0 ? sides : sides.Reverse())
                 await side.Measure(context.Duration, cancellationToken);
-        Compare(context, "sessions/s at 64", sides, s => s.Sessions / s.Seconds, "1/s", ">= 0.9", ratio => ratio >= 0.9);
+        Compare(context, "sessions/s at 64", sides, s => s.Sessions / s.Seconds, "1/s", ">= 0.93", ratio => ratio >= 0.93);
         Compare(context, "CPU per session at 64", sides, s => s.Cpu.Sum / s.Sessions, "us", "<= 1.2", ratio => ratio <= 1.2);
         Compare(context, "of it API host", sides, s => s.Cpu.Api / s.Sessions, "us");
         Compare(context, "of it worker", sides, s => s.Cpu.Workers / s.Sessions, "us");
@@ -74,6 +74,8 @@ internal sealed class Beside(string checkout) : IScenario
             foreach (var side in n % 2 == 0 ? sides : sides.Reverse())
                 await side.Follow("rb-bench-lines", 10, side.Live, cancellationToken);
         Compare(context, "live event p50, 100 events/s", sides, s => s.Live.Percentile(50), "ms");
+        var added = sides[1].Live.Percentile(50) - sides[0].Live.Percentile(50);
+        context.Add(Name, "live event p50, 100 events/s: this minus the other", added, "ms", "<= 2", added <= 2);
         Compare(context, "live event p99, 100 events/s", sides, s => s.Live.Percentile(99), "ms");
         foreach (var side in sides)
         {

@@ -1,0 +1,134 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using Cavra.Actors.Bench.Load;
+using Cavra.Actors.Testing;
+using Npgsql;
+
+namespace Cavra.Actors.Bench.Scenarios;
+
+/// <summary>
+/// <c>streams</c>: in a cluster with an open change feed, counts the database accesses that streams make for followed runs and at rest. Then it kills
+/// each silo in turn while hosts are being added, and measures how late the feed reports them.
+/// </summary>
+internal sealed class StreamFailover : IScenario
+{
+    private const int Runs = 20;
+    private static readonly string[] Silos = ["silo-1", "silo-2"];
+    private static readonly TimeSpan ChangeInterval = TimeSpan.FromMilliseconds(200);
+
+    // Longer than the cluster takes to declare a silo dead.
+    private static readonly TimeSpan FailoverWindow = TimeSpan.FromSeconds(15);
+
+    // An idle PostgreSQL connection reports its statistics within ten seconds.
+    private static readonly TimeSpan StatisticsDelay = TimeSpan.FromSeconds(11);
+
+    // Longer than the interval at which API hosts compare with the database.
+    private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(6);
+
+    private readonly ConcurrentDictionary<string, long> _receivedAt = new();
+
+    public string Name => "streams";
+
+    public async Task Run(BenchContext context, CancellationToken cancellationToken)
+    {
+        await using var cluster = await RunningCluster.Start();
+        using var admin = cluster.Client("admin");
+        using var runbook = new StringContent(BenchInstallation.NoopRunbook, Encoding.UTF8, "application/yaml");
+        using var stored = await admin.PutAsync(new Uri("/api/v1/runbooks/rb-bench-noop", UriKind.Relative), runbook, cancellationToken);
+        stored.EnsureSuccessStatusCode();
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var reading = ReadChangesAsync(await admin.GetStreamAsync(new Uri("/api/v1/events", UriKind.Relative), cancellationToken), stop.Token);
+
+        await MeasureSqlAsync(context, cluster, cancellationToken);
+        foreach (var silo in Silos) await MeasureKillAsync(context, cluster, admin, silo, cancellationToken);
+
+        await stop.CancelAsync();
+        await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task MeasureSqlAsync(BenchContext context, RunningCluster cluster, CancellationToken cancellationToken)
+    {
+        // Subscriptions and each silo's first message on a stream are stored once.
+        await FollowRunsAsync(cluster, "WARM", cancellationToken);
+        var start = await CountAccessesAsync(cluster, cancellationToken);
+        await FollowRunsAsync(cluster, "BENCH", cancellationToken);
+        var afterRuns = await CountAccessesAsync(cluster, cancellationToken);
+        var afterRest = await CountAccessesAsync(cluster, cancellationToken);
+        context.Add(Name, $"subscription table accesses, {Runs} followed runs", afterRuns - start, "", "0", afterRuns == start);
+        context.Add(Name, $"subscription table accesses, at rest", afterRest - afterRuns, "", "0", afterRest == afterRuns);
+    }
+
+    private async Task MeasureKillAsync(
+        BenchContext context, RunningCluster cluster, HttpClient admin, string silo, CancellationToken cancellationToken)
+    {
+        var storedAt = await AddHostsAsync(admin, $"before-{silo}", TimeSpan.FromSeconds(2), cancellationToken);
+        var pid = cluster.Pid(silo);
+        RunningInstallation.Signal(pid, "KILL");
+        storedAt.AddRange(await AddHostsAsync(admin, $"after-{silo}", FailoverWindow, cancellationToken));
+        await Task.Delay(DeliveryTimeout, cancellationToken);
+
+        var delays = storedAt.Where(host => _receivedAt.ContainsKey(host.Name))
+            .Select(host => Stopwatch.GetElapsedTime(host.At, _receivedAt[host.Name]).TotalSeconds).ToList();
+        var (longest, lost) = (delays.DefaultIfEmpty(double.NaN).Max(), storedAt.Count - delays.Count);
+        context.Add(Name, $"kill -9 {silo}: longest delay of {storedAt.Count} changes", longest, "s", "<= 3", longest <= 3);
+        context.Add(Name, $"kill -9 {silo}: changes lost", lost, "", "0", lost == 0);
+        await cluster.RunsAgain(silo, pid);
+    }
+
+    /// <summary>Adding a host calls no grain, so it goes on while a silo is down.</summary>
+    private static async Task<List<(string Name, long At)>> AddHostsAsync(
+        HttpClient admin, string prefix, TimeSpan duration, CancellationToken cancellationToken)
+    {
+        string[] keys = ["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIPkU0MJMOgCg4N5TgpJguJ7ZQe9GMtAymc/2Se4eU/kc"];
+        var host = new { address = "127.0.0.1", user = "deploy", environment = "dev", key_credential = "cred-bench", host_keys = keys };
+        List<(string, long)> storedAt = [];
+        using var tick = new PeriodicTimer(ChangeInterval);
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed < duration; await tick.WaitForNextTickAsync(cancellationToken))
+        {
+            var name = $"{prefix}-{storedAt.Count}";
+            using var answer = await admin.PutAsJsonAsync(new Uri($"/api/v1/hosts/{name}", UriKind.Relative), host, cancellationToken);
+            answer.EnsureSuccessStatusCode();
+            storedAt.Add((name, Stopwatch.GetTimestamp()));
+        }
+
+        return storedAt;
+    }
+
+    private async Task ReadChangesAsync(Stream feed, CancellationToken cancellationToken)
+    {
+        const string Data = "data: ";
+        using var lines = new StreamReader(feed);
+        while (await lines.ReadLineAsync(cancellationToken) is { } line)
+        {
+            if (!line.StartsWith(Data, StringComparison.Ordinal)) continue;
+            foreach (var change in JsonNode.Parse(line[Data.Length..])!["changes"]!.AsArray())
+            {
+                if (change!["id"] is { } id) _receivedAt.TryAdd(id.ToString(), Stopwatch.GetTimestamp());
+            }
+        }
+    }
+
+    private static async Task FollowRunsAsync(RunningCluster cluster, string ticket, CancellationToken cancellationToken)
+    {
+        using var client = cluster.Client("operator");
+        for (var n = 1; n <= Runs; n++)
+        {
+            var request = new { ticket_id = $"{ticket}-{n}", runbook_id = "rb-bench-noop", environment_profile = "dev-flex" };
+            using var answer = await client.PostAsJsonAsync(new Uri("/api/v1/executions", UriKind.Relative), request, cancellationToken);
+            answer.EnsureSuccessStatusCode();
+            var run = JsonNode.Parse(await answer.Content.ReadAsStringAsync(cancellationToken))!["session_id"]!.GetValue<long>();
+            await EventSocket.Follow(cluster.Hosts[0], cluster.Tokens["viewer"], run, static (_, _) => { }, cancellationToken);
+        }
+    }
+
+    private static async Task<long> CountAccessesAsync(RunningCluster cluster, CancellationToken cancellationToken)
+    {
+        await Task.Delay(StatisticsDelay, cancellationToken);
+        await using var source = NpgsqlDataSource.Create(cluster.Database);
+        await using var count = source.CreateCommand(
+            "SELECT seq_scan + idx_scan + n_tup_ins FROM pg_stat_user_tables WHERE relname = 'orleansstorage'");
+        return (long)(await count.ExecuteScalarAsync(cancellationToken))!;
+    }
+}
