@@ -11,8 +11,8 @@ namespace Cavra.Actors.Silo;
 /// </summary>
 internal sealed class ClusterCertificates
 {
-    // Servers and clients of TLS must name one; it is not what they are judged by.
-    private const string ServerName = "cavra-cluster";
+    /// <summary>The name that members send in the handshake. It selects the cluster certificate on a gateway and is never validated.</summary>
+    internal const string ServerName = "cavra-cluster";
 
     private ClusterCertificates(CertificateFiles files) => Files = files;
 

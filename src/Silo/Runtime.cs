@@ -3,6 +3,7 @@ using Cavra.Actors.Silo.Changes;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Settings;
 using Cavra.Actors.Silo.Streams;
+using Cavra.Actors.Silo.Workers;
 using Cavra.Actors.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -64,7 +65,7 @@ internal static class Runtime
                     )
                 );
             silo.Configure<ClusterMembershipOptions>(o => Watch(o, cluster.DeadAfter));
-            if (cluster.Tls is { } tls) silo.UseTls(Certificates(silo.Services, tls).Configure);
+            if (cluster.Tls is { } tls) silo.UseClusterTls(Certificates(silo.Services, tls), cluster.WorkerGateway);
         }
         else
         {

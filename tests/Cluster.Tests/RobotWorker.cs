@@ -37,6 +37,14 @@ internal sealed class RobotWorker : IAgentChannel
 
     public Task Close(string reason) => Task.CompletedTask;
 
+    /// <summary>The frames that accept an assignment or report a successful command.</summary>
+    public static SessionFrame[] CreateReplies(SessionFrame frame) => frame switch
+    {
+        AssignFrame assign => [Yes(assign), Ready(assign)],
+        CommandFrame command => [Started(command), Output(command), Result(command, StepOutcome.Succeeded)],
+        _ => [],
+    };
+
     private async Task Work()
     {
         await foreach (var frame in _down.Reader.ReadAllAsync())

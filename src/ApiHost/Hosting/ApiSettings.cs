@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Silo.Hosting;
 using Cavra.Actors.Silo.Settings;
+using Cavra.Actors.Silo.Workers;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
@@ -122,7 +123,7 @@ internal sealed record ApiSettings : ServerSettings
             KeyFile = SettingTable.KeyFile.Text(configuration) is { } key ? Path.GetFullPath(key, currentDirectory) : null,
             AgentAddress = HostSettings.AgentAddress.Value(configuration),
             AgentTls = AgentTls.Read(configuration, currentDirectory),
-            AgentNames = Hosts(configuration, HostSettings.AgentNames),
+            AgentNames = AgentTls.ReadNames(configuration),
             AgentPort = HostSettings.AgentPort.Value(configuration),
             Issuer = HostSettings.Issuer.Text(configuration)!,
             Audiences = [.. HostSettings.Audience.Text(configuration)!.Split(',', StringSplitOptions.TrimEntries)],
@@ -171,12 +172,6 @@ internal sealed record ApiSettings : ServerSettings
                 $"is {settings.ApiAddress}, beyond this machine, and the tokens are the development issuer's. Set {ServerSettingTable.Jwks.Variable} to your issuer's keys, or {HostSettings.DevelopmentAnywhere.Variable}=true where nobody else reaches the port"
             );
         return settings;
-    }
-
-    private static ImmutableArray<string> Hosts(IConfiguration configuration, Setting setting)
-    {
-        var names = Parts(configuration, setting);
-        return names.FirstOrDefault(n => Uri.CheckHostName(n) == UriHostNameType.Unknown) is { } wrong ? throw setting.Wrong(wrong) : [.. names];
     }
 
     private static string[] Parts(IConfiguration configuration, Setting setting) =>

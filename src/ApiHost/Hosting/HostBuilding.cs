@@ -2,8 +2,8 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.ConsolePages;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.SignIn;
-using Cavra.Actors.ApiHost.Workers;
 using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Subjects;
@@ -40,7 +40,7 @@ internal static class HostBuilding
         _ = app.Services.GetRequiredService<IGrainFactory>();
         RouteMap.Map(app);
         // Nobody asks for it before the first worker comes, and its gauges are there from the start.
-        _ = app.Services.GetRequiredService<CertificateWatch>();
+        _ = app.Services.GetRequiredService<IWorkerCertificateWatch>();
     }
 
     private static void AddIdentity(IServiceCollection services, ApiSettings settings)

@@ -11,13 +11,6 @@ internal static class HostSettings
     public static readonly Setting<IPAddress> AgentAddress = Setting.Address("AGENT_ADDRESS", ServerSettingTable.ApiAddress.Bounds,
         "Where the port for workers listens.");
     public static readonly Setting<int> AgentPort = Setting.Number("AGENT_PORT", 8443, 0, 65535, "Port for workers (mTLS); 0 takes a free one.");
-    public static readonly Setting AgentCertificate = new("AGENT_TLS:CERT", "", "a path",
-        "PEM of the agent port's certificate. Default: the installation's own CA signs one at each start.");
-    public static readonly Setting AgentKey = new("AGENT_TLS:KEY", "", "a path", "PEM of its private key.");
-    public static readonly Setting AgentAuthority = new("AGENT_TLS:CA", "", "a path",
-        "PEM of the CA that signs workers' certificates (docs/guides/workers.md), instead of the installation's own.");
-    public static readonly Setting AgentNames = new("AGENT_TLS:NAMES", "", "host names and addresses, separated by commas",
-        "Further names in the agent port's certificate, when the installation's own CA signs it.");
     public static readonly Setting<bool> DevelopmentAnywhere = Setting.Flag("API:DEVELOPMENT_ISSUER_ANYWHERE",
         "Lets a host with the development issuer listen beyond loopback, e.g. in a container.");
     public static readonly Setting<int> LocalWorkers = Setting.Number("WORKERS", 1, 0, 64, "Workers that `cavra up` starts.");

@@ -40,6 +40,7 @@ using Cavra.Actors.Application.SampleData;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Evidence.Bundles;
 using Cavra.Actors.Silo.Retention;
+using Cavra.Actors.Silo.Workers;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
@@ -60,7 +61,7 @@ internal static class RouteMap
 
     private static IServiceCollection AddHandlers(this IServiceCollection services) => services
         .AddSingleton<ProcessMetrics>()
-        .AddSingleton<CertificateWatch>()
+        .AddSingleton<IWorkerCertificateWatch, CertificateWatch>()
         .AddSingleton<InstallationGauges>()
         .AddHostedService(s => s.GetRequiredService<InstallationGauges>())
         .AddSingleton<HealthRoutes>()

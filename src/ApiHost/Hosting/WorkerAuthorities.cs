@@ -4,6 +4,7 @@ using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Sealed;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Installation.Keys;
+using Cavra.Actors.Silo.Workers;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
@@ -46,7 +47,7 @@ internal sealed class WorkerAuthorities(ApiSettings settings) : IDisposable
         }
 
         // Workers that were enrolled at this host trust the CA that its port had before.
-        _port = AgentTls.Issue(PortAuthority(), settings, Trusted);
+        _port = AgentTls.Issue(PortAuthority(), settings.AgentAddress, settings.AgentNames, Trusted);
         Write();
         DevelopmentFiles.WriteWorkers(settings, this, time);
     }

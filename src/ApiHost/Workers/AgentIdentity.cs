@@ -23,7 +23,7 @@ internal sealed record AgentIdentity : WorkerIdentity
             ?? throw new InvalidOperationException("the agent port's handshake let a certificate without a name pass");
         var made = new AgentIdentity(FromCertificate(certificate, subject.WorkerId, subject.Tenant));
         context.Features.Set(made);
-        context.RequestServices.GetRequiredService<CertificateWatch>().Seen(subject.WorkerId, certificate);
+        context.RequestServices.GetRequiredService<IWorkerCertificateWatch>().Seen(subject.WorkerId, certificate);
         return made;
     }
 

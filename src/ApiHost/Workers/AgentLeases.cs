@@ -2,6 +2,7 @@ using Cavra.Actors.ApiHost.Endpoints.Hosts.Certificates;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Hosts.Certificates;
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Leases;
 using Cavra.Actors.Credentials.Ssh;
@@ -18,11 +19,10 @@ namespace Cavra.Actors.ApiHost.Workers;
 internal sealed class AgentLeases(CredentialLeases leases, LoginCertifier certifier)
 {
     private static readonly byte[] Taken = """{"accepted":true}"""u8.ToArray();
-    private const int MaxId = 300;
-    private const int MaxNotes = 64;
-    private const int NonceLength = 32;
-    private const int MaxNumber = 10_000;
-    private const int LongestToken = 24 * 3600;
+    private const int MaxId = WorkerRequests.MaxId;
+    private const int MaxNotes = WorkerRequests.MaxItems;
+    private const int NonceLength = WorkerRequests.NonceLength;
+    private const int MaxNumber = WorkerRequests.MaxNumber;
     private static readonly ListShape NoteShape = new(
         "News per lease: fetching, leased, renewed, revoked, revocation_asked, failed, unproven", new AnyShape(""), 0, MaxNotes);
 
@@ -83,7 +83,7 @@ internal sealed class AgentLeases(CredentialLeases leases, LoginCertifier certif
         if (body is null) return;
         var request = Login(body);
         // It stands in a script that the host runs.
-        if (request.Nonce.Length != NonceLength || !request.Nonce.All(char.IsAsciiHexDigitLower))
+        if (!WorkerRequests.IsNonce(request.Nonce))
             body.Fail("nonce", $"must be {NonceLength} hex digits");
         if (!SshAuthority.Takes(request.PublicKey)) body.Fail("public_key", "must be a key of type ecdsa-sha2-nistp256");
         if (!await body.IsGood(context)) return;
@@ -141,19 +141,6 @@ internal sealed class AgentLeases(CredentialLeases leases, LoginCertifier certif
             return null;
         }
 
-        // A token may live longer than the leases taken with it; the ledger is told for how long.
-        var longest = note?.News == LeaseChange.Fetching ? LongestToken : CredentialLeases.LongestSeconds;
-        return
-            note is { LeaseId.Length: > 0 and <= MaxId * 2, TtlS: >= 0, FetchMs: null or >= 0 }
-            && note.TtlS <= longest
-            && Bounded(note.VaultCluster)
-            && Bounded(note.VaultLeaseId)
-            && Bounded(note.VaultAccessor)
-            && Bounded(note.VaultRequestId)
-            && Bounded(note.Detail)
-            ? note
-            : null;
+        return WorkerRequests.IsValidNote(note) ? note : null;
     }
-
-    private static bool Bounded(string? text) => text is null || (text.Length <= MaxId && !text.Any(char.IsControl));
 }

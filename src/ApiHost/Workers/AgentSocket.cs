@@ -1,7 +1,5 @@
 using System.Buffers;
 using System.Net.WebSockets;
-using System.Text.Encodings.Web;
-using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Workers.Channel;
 
@@ -12,13 +10,9 @@ namespace Cavra.Actors.ApiHost.Workers;
 /// </summary>
 internal sealed class AgentSocket(WebSocket socket, AgentLink link, bool batches)
 {
-    private const int MaxMessage = 1 << 20;
-    private const int MaxBatchOut = 64 * 1024;
     private static readonly TimeSpan CloseBound = TimeSpan.FromSeconds(3);
-    private static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
 
-    private readonly ChannelPlans _plans = new();
-    private volatile bool _planUnknown;
+    private readonly FrameLines _lines = new(link, batches);
 
     /// <summary>Runs both ways until either ends; then closes.</summary>
     public async Task Run(CancellationToken cancellationToken)
@@ -56,9 +50,10 @@ internal sealed class AgentSocket(WebSocket socket, AgentLink link, bool batches
                 if (received.MessageType == WebSocketMessageType.Close) return (WebSocketCloseStatus.NormalClosure, "closed by the worker");
                 if (received.MessageType != WebSocketMessageType.Text) return (WebSocketCloseStatus.InvalidMessageType, ChannelEnds.NotText);
                 length += received.Count;
-                if (length > (batches ? MaxMessage : FrameCheck.MaxFrameBytes)) return (WebSocketCloseStatus.MessageTooBig, ChannelEnds.TooLarge);
+                if (length > (batches ? FrameLines.MaxMessageBytes : FrameCheck.MaxFrameBytes))
+                    return (WebSocketCloseStatus.MessageTooBig, ChannelEnds.TooLarge);
                 if (!received.EndOfMessage) continue;
-                await link.Accept(Frames(buffer.AsSpan(0, length)));
+                await link.Accept(_lines.ReadMessage(buffer.AsSpan(0, length)));
                 if (link.HasTooManyFaults) return (WebSocketCloseStatus.PolicyViolation, ChannelEnds.TooManyFaults);
                 length = 0;
             }
@@ -77,49 +72,17 @@ internal sealed class AgentSocket(WebSocket socket, AgentLink link, bool batches
         }
     }
 
-    private List<SessionFrame> Frames(ReadOnlySpan<byte> message)
-    {
-        var frames = new List<SessionFrame>();
-        while (!message.IsEmpty)
-        {
-            var end = batches ? message.IndexOf((byte)'\n') : -1;
-            var line = end < 0 ? message : message[..end];
-            message = end < 0 ? default : message[(end + 1)..];
-            if (line.IsEmpty) continue;
-            var (frame, fault, messageId) = FrameCheck.Read(line);
-            if (frame is SessionFrame session)
-            {
-                if (session is AssignmentAckFrame { Accepted: false, Reason: "unknown_plan" }) _planUnknown = true;
-                frames.Add(session);
-            }
-            else if (fault is not null)
-            {
-                link.Refuse(messageId, fault);
-            }
-        }
-
-        return frames;
-    }
-
     private async Task<(WebSocketCloseStatus? Code, string Reason)> Send(CancellationToken cancellationToken)
     {
         var buffer = new ArrayBufferWriter<byte>(4096);
-        await using var json = new Utf8JsonWriter(buffer, WriterOptions);
         try
         {
             while (await link.WaitToSend(cancellationToken))
             {
-                var hasFrame = link.TryTake(out var frame);
-                while (hasFrame)
+                while (_lines.TryWriteMessage(buffer))
                 {
-                    if (buffer.WrittenCount > 0) buffer.Write("\n"u8);
-                    json.Reset(buffer);
-                    JsonSerializer.Serialize(json, batches && frame is AssignFrame assign ? Shorten(assign) : frame!, Wire<AgentFrame>.Info);
-                    await json.FlushAsync(CancellationToken.None);
-                    hasFrame = link.TryTake(out frame);
-                    if (batches && buffer.WrittenCount < MaxBatchOut && hasFrame) continue;
                     await socket.SendAsync(buffer.WrittenMemory, WebSocketMessageType.Text, endOfMessage: true, CancellationToken.None);
-                    if (buffer.Capacity > MaxMessage) buffer = new ArrayBufferWriter<byte>(4096);
+                    if (buffer.Capacity > FrameLines.MaxMessageBytes) buffer = new ArrayBufferWriter<byte>(4096);
                     else buffer.ResetWrittenCount();
                 }
             }
@@ -134,13 +97,6 @@ internal sealed class AgentSocket(WebSocket socket, AgentLink link, bool batches
         }
 
         return (WebSocketCloseStatus.NormalClosure, link.CloseReason);
-    }
-
-    private AssignFrame Shorten(AssignFrame frame)
-    {
-        if (_planUnknown) _plans.Clear();
-        _planUnknown = false;
-        return _plans.Shorten(frame);
     }
 
     private async Task Close(WebSocketCloseStatus? code, string reason, Task receiving)

@@ -12,10 +12,10 @@ namespace Cavra.Actors.ApiHost.Workers;
 /// <summary>Register, heartbeat, drain, leave: what a worker says of itself.</summary>
 internal sealed class Registrations(AgentClients clients, ApiSettings settings)
 {
-    private const int MaxItems = 64;
-    private const int MaxName = 128;
-    private const int MaxConcurrency = 1000;
-    private const int MaxHeld = 1000;
+    private const int MaxItems = WorkerRequests.MaxItems;
+    private const int MaxName = WorkerRequests.MaxName;
+    private const int MaxConcurrency = WorkerRequests.MaxConcurrency;
+    private const int MaxHeld = WorkerRequests.MaxConcurrency;
 
     private static readonly TableShape LabelShape = new(
         "Free; max_waiting says how many sessions it keeps beside these while they wait for a person, resumes: true that it takes such sessions up "

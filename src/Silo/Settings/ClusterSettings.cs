@@ -1,4 +1,5 @@
 using System.Net;
+using Cavra.Actors.Silo.Workers;
 using Cavra.Actors.Wire;
 using Microsoft.Extensions.Configuration;
 
@@ -42,6 +43,9 @@ public sealed record ClusterSettings
     /// <summary>Certificates between the processes of the cluster; null for plain TCP.</summary>
     public ClusterTls? Tls { get; init; }
 
+    /// <summary>How the gateway accepts worker agents, or null if it accepts only cluster members.</summary>
+    public WorkerGatewaySettings? WorkerGateway { get; init; }
+
     /// <summary>Whether the Orleans dashboard watches the grains.</summary>
     public bool HasDashboard { get; init; }
 
@@ -55,7 +59,7 @@ public sealed record ClusterSettings
         var membership = ReadMembership(configuration);
         var id = SettingTable.ClusterId.Text(configuration)!;
         var address = SettingTable.ClusterAddress.Value(configuration);
-        return new ClusterSettings
+        var cluster = new ClusterSettings
         {
             Membership = membership,
             Role = ReadRole(configuration, membership),
@@ -68,6 +72,7 @@ public sealed record ClusterSettings
             HasDashboard = SettingTable.Dashboard.Value(configuration),
             Tls = ReadTls(configuration, IPAddress.IsLoopback(address), membership),
         };
+        return cluster with { WorkerGateway = WorkerGatewaySettings.Read(configuration, cluster) };
     }
 
     private static ClusterRole ReadRole(IConfiguration configuration, Membership membership)

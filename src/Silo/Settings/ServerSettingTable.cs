@@ -16,6 +16,13 @@ public static class ServerSettingTable
         "Where the API listens, with plain HTTP. For other machines use a proxy that ends TLS, and your own issuer (CAVRA_JWKS).");
     public static readonly Setting<int> ApiPort = Setting.Number("API_PORT", 8080, 0, 65535,
         "Port of the API, or of a silo's health checks and metrics; 0 takes a free one, which dev.json names.");
+    public static readonly Setting AgentCertificate = new("AGENT_TLS:CERT", "", "a path",
+        "PEM of the certificate that workers see on the agent port and the gateway. Default: the installation's own CA signs one at each start.");
+    public static readonly Setting AgentKey = new("AGENT_TLS:KEY", "", "a path", "PEM of its private key.");
+    public static readonly Setting AgentAuthority = new("AGENT_TLS:CA", "", "a path",
+        "PEM of the CA that signs workers' certificates (docs/guides/workers.md), instead of the installation's own.");
+    public static readonly Setting AgentNames = new("AGENT_TLS:NAMES", "", "host names and addresses, separated by commas",
+        "Further names in that certificate, when the installation's own CA signs it.");
     public static readonly Setting MetricsAddress = new("METRICS_ADDRESS", "", "an address and port such as 127.0.0.1:9464",
         "Serves /metrics here instead.");
     public static readonly Setting ClockOffset = new("CLOCK_OFFSET", "0s", "a duration such as 90s, +3h or -00:10:00",

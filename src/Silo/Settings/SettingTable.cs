@@ -117,6 +117,8 @@ public static class SettingTable
         "PEM of the CA of these certificates. Never give one to a worker agent: its holder may call every grain.");
     public static readonly Setting<bool> PlainCluster = Setting.Flag("CLUSTER:PLAIN",
         "Allows plain TCP between hosts, for networks that are encrypted themselves.");
+    public static readonly Setting<bool> AcceptWorkers = Setting.Flag("CLUSTER:ACCEPT_WORKERS",
+        "Silos accept worker certificates on the gateway port. Only for trusted workers: one that is compromised could approve steps.");
     public static readonly Setting<bool> Dashboard = Setting.Flag("CLUSTER:DASHBOARD",
         "The Orleans dashboard at /orleans/ (docs/reference/observability.md); the same on all hosts.");
 #pragma warning restore CS1591

@@ -163,7 +163,7 @@ public sealed partial class Agent : IAsyncDisposable
         var outbox = new Outbox();
         var lease = new Lease(time);
         var folders = new WorkFolders(options.DataFolder, time);
-        var targets = new TargetResolver(EgressRules.Parse(options.NetworkAllow) ?? EgressRules.Default);
+        var targets = new TargetResolver(EgressRules.Parse(options.NetworkAllow) ?? EgressRules.Default) { GatewayPorts = options.GatewayPorts };
         var paths = new WritablePaths([Path.GetFullPath(options.DataFolder), .. options.PrivatePaths]);
         IStepExecutor executor = options.NoopExecutor
             ? new NoopStepExecutor()

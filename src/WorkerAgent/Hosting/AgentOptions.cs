@@ -60,6 +60,9 @@ public sealed record AgentOptions
     /// </summary>
     public string NetworkAllow { get; init; } = "";
 
+    /// <summary>Ports of the cluster's gateways. No sandbox may connect to them, at any address and whatever else is allowed.</summary>
+    public ImmutableArray<int> GatewayPorts { get; init; } = [];
+
     /// <summary>No step in prod starts on a proof of its sandbox that is older (<c>CAVRA_SANDBOX__PROOF_MAX_AGE</c>, 1 s to 1 day).</summary>
     public TimeSpan ProofMaxAge { get; init; } = Sandbox.Probes.ControlProofs.DefaultMaxAge;
 

@@ -20,7 +20,7 @@ internal static class ConnectorReport
     internal static Task<int> Run(string[] arguments, TextWriter output)
     {
         // Whose name it is and where its orchestrator is does not matter here.
-        string[] whatever = ["--name", "check", "--api", "https://127.0.0.1:1"];
+        string[] whatever = ["--name", "check", "--api", "https://127.0.0.1:1", "--gateway", "127.0.0.1:1"];
         var options = WorkerSettings.Read([.. whatever, .. arguments], Directory.GetCurrentDirectory()).Agent;
         return MachineLook.Run(async folder =>
         {

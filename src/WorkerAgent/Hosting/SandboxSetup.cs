@@ -31,7 +31,10 @@ internal sealed record SandboxSetup(ISandboxLauncher Launcher, MachineControls M
             StepUser.For(options.StepUserId),
             options.PrivatePaths,
             mac.Ok ? AppArmor.SandboxProfile : null
-        );
+        )
+        {
+            GatewayPorts = options.GatewayPorts,
+        };
         var machine = await MachineControls.Probe(
             launcher,
             detail,

@@ -21,6 +21,9 @@ public static class WorkerOptionTable
     [
         new("CAVRA_WORKER__NAME", "--name", "", "the CN of its certificate", "The worker's id."),
         new("CAVRA_WORKER__API", "--api", "", "an https address", "The agent port; several hosts separated by commas."),
+        new("CAVRA_WORKER__TRANSPORT", "--transport", TransportSettings.WebSocket, "websocket or orleans",
+            "With orleans, the worker is a grain client of the silos. For trusted machines only (docs/guides/workers.md)."),
+        new("CAVRA_WORKER__GATEWAY", "--gateway", "", "HOST:PORT, separated by commas", "The silos' gateway ports, for the transport orleans."),
         new("CAVRA_WORKER__CERT", "--cert", "workers/NAME/worker.crt", "a path", "PEM of its certificate."),
         new("CAVRA_WORKER__KEY", "--key", "workers/NAME/worker.key", "a path", "PEM of its key."),
         new("CAVRA_WORKER__CA", "--ca", "workers/NAME/ca.crt", "a path", "PEM of the agent port's CA; no other is trusted."),

@@ -64,9 +64,10 @@ internal static partial class WorkerProcess
     {
         var log = logs.CreateLogger("Worker");
         using var certificates = WorkerCertificates.Open(settings, log);
-        var server = new HttpAgentServer(settings.Agent.Name, settings.Api, certificates.ForClient(), settings.Ping, problem =>
-            LogBadFrame(log, problem)
-        );
+        void LogProblem(string problem) => LogBadFrame(log, problem);
+        var server = settings.Gateways.IsEmpty
+            ? new HttpAgentServer(settings.Agent.Name, settings.Api, certificates.ForClient(), settings.Ping, LogProblem)
+            : GrainAgentServer.Create(settings, certificates, LogProblem);
         var policy = new EvaluatedPolicy(PolicyDataSource.Open(settings.PolicyData, TimeProvider.System));
         // Heard from the first trial of a sandbox on: a signal that ended the process in its midst would leave that sandbox behind.
         using var signals = new StopSignals();

@@ -12,6 +12,8 @@ internal sealed record WorkerSettings
     {
         ["--name"] = "Worker:Name",
         ["--api"] = "Worker:Api",
+        ["--transport"] = "Worker:Transport",
+        ["--gateway"] = "Worker:Gateway",
         ["--cert"] = "Worker:Cert",
         ["--key"] = "Worker:Key",
         ["--ca"] = "Worker:Ca",
@@ -28,6 +30,11 @@ internal sealed record WorkerSettings
     internal required AgentOptions Agent { get; init; }
 
     internal required ImmutableArray<Uri> Api { get; init; }
+
+    /// <summary>The silos' gateways with <c>--transport orleans</c>; empty on the WebSocket.</summary>
+    internal ImmutableArray<DnsEndPoint> Gateways { get; init; } = [];
+
+    internal string ClusterId { get; init; } = TransportSettings.DefaultClusterId;
 
     internal required string Certificate { get; init; }
 
@@ -47,9 +54,12 @@ internal sealed record WorkerSettings
 
     internal static string Usage => $$$"""
         Usage: worker --name NAME --api https://HOST:PORT [options]
+               worker --name NAME --transport orleans --gateway HOST:PORT [options]
 
           --name NAME             the worker's id: the CN of its certificate
           --api URL[,URL...]      the orchestrator's agent port; several where several hosts serve it
+          --transport NAME        websocket (default), or orleans: connect to the silos as a grain client; for trusted machines only
+          --gateway HOST:PORT,... with --transport orleans: the gateway ports of the silos (cluster id: CAVRA_CLUSTER__ID)
           --cert, --key, --ca     PEM files: own certificate, its key, the CA of the agent port (default: workers/NAME in the data directory)
           --data DIR              the worker's own folder for journal and work folders (default: workers/NAME/data in the data directory)
           --capabilities A,B      what it offers
@@ -82,24 +92,30 @@ internal sealed record WorkerSettings
             builder.AddJsonFile(Path.GetFullPath(config, currentFolder), optional: false);
         var settings = builder.AddEnvironmentVariables("CAVRA_").AddInMemoryCollection(values!).Build();
         var name = settings["Worker:Name"] ?? throw new AgentStartException("--name is missing: the worker's id, the CN of its certificate");
-        var api = ReadApi(settings["Worker:Api"]);
+        var gateways = TransportSettings.ReadGateways(settings);
+        var api = gateways.IsEmpty ? ReadApi(settings["Worker:Api"]) : [];
+        if (noop && !gateways.All(gateway => IPAddress.TryParse(gateway.Host, out var address) && IPAddress.IsLoopback(address)))
+            throw new AgentStartException("--bench-noop-executor is for a development installation on this machine; --gateway is not on loopback");
         if (noop && !api.All(IsLoopback))
             throw new AgentStartException("--bench-noop-executor is for a development installation on this machine; --api is not a loopback address");
         var own = DataDirectory.From(settings["Data"], currentFolder).Worker(name);
-        var agent = AgentSettings.Read(settings, name, currentFolder);
+        var key = At(settings["Worker:Key"] ?? Path.Combine(own, "worker.key"), currentFolder);
+        var agent = AgentSettings.Read(settings, name, currentFolder) with { NoopExecutor = noop };
         // The settings file can contain the API keys of log sinks, so steps must not read it.
         if (config is not null) agent = agent with { PrivatePaths = [.. agent.PrivatePaths, At(config, currentFolder)] };
         return new WorkerSettings
         {
             Api = api,
+            Gateways = gateways,
+            ClusterId = TransportSettings.ReadClusterId(settings),
             Certificate = At(settings["Worker:Cert"] ?? Path.Combine(own, "worker.crt"), currentFolder),
-            Key = At(settings["Worker:Key"] ?? Path.Combine(own, "worker.key"), currentFolder),
+            Key = key,
             Authority = At(settings["Worker:Ca"] ?? Path.Combine(own, "ca.crt"), currentFolder),
             Ping = AgentSettings.ReadDuration("CAVRA_WORKERS__PING", settings["Workers:Ping"]) ?? ChannelPing.Interval,
             Log = settings["Worker:Log"] is { } log ? At(log, currentFolder) : null,
             Configuration = settings,
             PolicyData = settings["Policy:Data"] is { Length: > 0 } policy ? At(policy, currentFolder) : null,
-            Agent = agent with { NoopExecutor = noop },
+            Agent = gateways.IsEmpty ? agent : GatewayConfinement.Apply(agent, gateways.Select(gateway => gateway.Port), key),
         };
     }
 

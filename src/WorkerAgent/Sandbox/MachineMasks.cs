@@ -61,7 +61,7 @@ internal sealed class MachineMasks(IReadOnlyList<string> privatePaths, bool isRo
     }
 
     /// <summary>Where a path leads: a link in a folder that no step sees may name one that it does. Null when nothing is there.</summary>
-    private static string? Real(string path)
+    internal static string? Real(string path)
     {
         if (!Directory.Exists(path) && !File.Exists(path))
             return null;

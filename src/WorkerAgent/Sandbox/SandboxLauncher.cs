@@ -65,11 +65,16 @@ internal sealed class SandboxLauncher : ISandboxLauncher
     /// <inheritdoc/>
     public string Program => _bubblewrap;
 
+    /// <summary>Ports that no sandbox may reach, directly or through a jump host. Steps, connectors and SSH logins all start here.</summary>
+    internal ImmutableArray<int> GatewayPorts { get; init; } = [];
+
     /// <inheritdoc/>
     public async Task<SandboxedProcess> Start(SandboxRequest request, CancellationToken cancellationToken)
     {
         if (request.Problem() is { } problem)
             throw new SandboxException("start", problem);
+        if (request.Network.FirstOrDefault(target => GatewayPorts.Contains(target.Port)) is { } gateway)
+            throw new SandboxException(SandboxControls.EgressByList, EgressRules.DescribeGatewayTarget(gateway.Host, gateway.Port));
         // A step that sees the machine's processes has a user that no other process has.
         var user = _user;
         if (request.View == MachineView.Host && _hostViewUsers is not null)

@@ -59,6 +59,10 @@ internal sealed record EgressRules(ImmutableArray<IPNetwork> Allowed)
         return null;
     }
 
+    /// <summary>Explains why a target is blocked. The rule is by port, because a worker does not know every address of every silo.</summary>
+    internal static string DescribeGatewayTarget(string host, int port) =>
+        $"{host}:{port} uses the port of the cluster's gateway, which steps cannot reach from a worker with --transport orleans";
+
     /// <summary>The IPv4 address that an IPv6 one stands for (mapped, or of a NAT64), or the address itself.</summary>
     internal static IPAddress Plain(IPAddress address)
     {

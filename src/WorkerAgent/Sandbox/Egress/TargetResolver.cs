@@ -22,11 +22,16 @@ internal sealed class TargetResolver(EgressRules rules, Func<string, Cancellatio
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
     private readonly Func<string, CancellationToken, Task<IPAddress[]>> _lookup = lookup ?? Dns.GetHostAddressesAsync;
 
+    /// <summary>Ports that no target may have. The launcher enforces this; here it rejects a run before its first step.</summary>
+    internal ImmutableArray<int> GatewayPorts { get; init; } = [];
+
     /// <summary>What can be said without asking a name server: null, or why a target is refused.</summary>
     internal string? Refusal(string target)
     {
         if (Split(target) is not { } parts)
             return $"'{target}' is not host:port";
+        if (GatewayPorts.Contains(parts.Port))
+            return EgressRules.DescribeGatewayTarget(parts.Host, parts.Port);
         return IPAddress.TryParse(parts.Host, out var address) && rules.Refusal(address) is { } why ? $"{target} is {why}" : null;
     }
 

@@ -1,14 +1,16 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Security.Cryptography.X509Certificates;
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Installation.Keys;
+using Microsoft.Extensions.Logging;
 
-namespace Cavra.Actors.ApiHost.Workers;
+namespace Cavra.Actors.Silo.Workers;
 
 /// <summary>
-/// How long certificates are still good, in numbers and in the log: this host's own, and those that workers show at the agent port.
+/// How long certificates are still good, in numbers and in the log: this host's own, and those that workers show when they connect.
 /// </summary>
-internal sealed partial class CertificateWatch
+public sealed partial class CertificateWatch : IWorkerCertificateWatch
 {
     // A worker that has not shown its certificate for so long has gone, or shows another by now.
     private static readonly TimeSpan Forgotten = TimeSpan.FromHours(1);
@@ -17,6 +19,7 @@ internal sealed partial class CertificateWatch
     private readonly Func<LoadedCertificate>? _issued;
     private readonly ILogger _log;
 
+    /// <summary>Creates the gauges.</summary>
     /// <param name="meter">The host's meter.</param>
     /// <param name="files">Certificates that are read from files.</param>
     /// <param name="log">Where renewals and coming ends are told.</param>
@@ -31,7 +34,7 @@ internal sealed partial class CertificateWatch
             description: "How long that certificate is good in all");
     }
 
-    /// <summary>A worker showed its certificate.</summary>
+    /// <inheritdoc/>
     public void Seen(string worker, X509Certificate2 certificate) => _workers[worker] = (certificate, Environment.TickCount64);
 
     private IEnumerable<Measurement<double>> Measure(Func<X509Certificate2, double> value)

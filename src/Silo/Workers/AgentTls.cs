@@ -3,8 +3,9 @@ using System.Net.NetworkInformation;
 using System.Security.Cryptography;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Silo.Settings;
+using Microsoft.Extensions.Configuration;
 
-namespace Cavra.Actors.ApiHost.Hosting;
+namespace Cavra.Actors.Silo.Workers;
 
 /// <summary>
 /// The agent ports' files in an installation with a worker CA of its own (docs/guides/workers.md): the host then needs no CA key.
@@ -12,13 +13,13 @@ namespace Cavra.Actors.ApiHost.Hosting;
 /// <param name="Certificate">PEM of the ports' certificate.</param>
 /// <param name="Key">PEM of its key.</param>
 /// <param name="Authority">PEM of the CA that signs workers' certificates; of several while one replaces another.</param>
-internal sealed record AgentTls(string Certificate, string Key, string Authority)
+public sealed record AgentTls(string Certificate, string Key, string Authority)
 {
     /// <summary>Reads the three settings; null when none of them is given.</summary>
     /// <exception cref="SettingException">Some are given and some are not, or a file does not exist.</exception>
     public static AgentTls? Read(IConfiguration configuration, string currentDirectory)
     {
-        Setting[] settings = [HostSettings.AgentCertificate, HostSettings.AgentKey, HostSettings.AgentAuthority];
+        Setting[] settings = [ServerSettingTable.AgentCertificate, ServerSettingTable.AgentKey, ServerSettingTable.AgentAuthority];
         var given = settings.Where(s => s.Text(configuration) is not null).ToList();
         if (given.Count == 0) return null;
         if (settings.Except(given).FirstOrDefault() is { } missing)
@@ -39,18 +40,28 @@ internal sealed record AgentTls(string Certificate, string Key, string Authority
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {
-            throw new SettingException(HostSettings.AgentCertificate.Variable, $"({Certificate}, {Key}, {Authority}) cannot be used: {e.Message}");
+            throw new SettingException(
+                ServerSettingTable.AgentCertificate.Variable, $"({Certificate}, {Key}, {Authority}) cannot be used: {e.Message}");
         }
+    }
+
+    /// <summary>Reads the further names for a certificate from the installation's own CA.</summary>
+    /// <exception cref="SettingException">One of them is not a host name or address.</exception>
+    public static ImmutableArray<string> ReadNames(IConfiguration configuration)
+    {
+        var setting = ServerSettingTable.AgentNames;
+        var names = (setting.Text(configuration) ?? "").Split([',', ' '], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        return names.FirstOrDefault(n => Uri.CheckHostName(n) == UriHostNameType.Unknown) is { } wrong ? throw setting.Wrong(wrong) : [.. names];
     }
 
     /// <summary>What the ports listen with where a CA of Cavra's own signs a certificate at each start.</summary>
     /// <param name="authority">The CA.</param>
-    /// <param name="settings">Where the ports listen, and by which names workers know them.</param>
+    /// <param name="address">The address that the port listens on.</param>
+    /// <param name="names">Further names by which workers reach it.</param>
     /// <param name="trusted">PEM of the CAs whose workers are let in.</param>
-    public static LoadedCertificate Issue(WorkerAuthority authority, ApiSettings settings, string trusted)
+    public static LoadedCertificate Issue(WorkerAuthority authority, IPAddress address, IEnumerable<string> names, string trusted)
     {
-        var issued = authority.IssueServer([Environment.MachineName, .. AddressesOf(settings.AgentAddress), .. settings.AgentNames],
-            DateTimeOffset.UtcNow);
+        var issued = authority.IssueServer([Environment.MachineName, .. AddressesOf(address), .. names], DateTimeOffset.UtcNow);
         return LoadedCertificate.From(issued.CertificatePem, issued.KeyPem, trusted);
     }
 

@@ -1,0 +1,38 @@
+using System.Collections.Concurrent;
+
+namespace Cavra.Actors.Silo.Workers;
+
+/// <summary>The Orleans client ids that belong to workers: those connected to this silo, and those that other silos have announced.</summary>
+internal sealed class WorkerConnections(TimeProvider time)
+{
+    // Much longer than the announcement interval, and than any call that is still on its way after a connection has closed.
+    private static readonly TimeSpan IdLifetime = TimeSpan.FromMinutes(5);
+
+    private readonly ConcurrentDictionary<GrainId, WorkerConnection> _local = new();
+    private readonly ConcurrentDictionary<GrainId, long> _announcedAt = new();
+
+    public ImmutableArray<GrainId> LocalIds => [.. _local.Keys];
+
+    /// <summary>Returns false if another connection already uses the id.</summary>
+    public bool TryAdd(GrainId client, WorkerConnection connection) => _local.TryAdd(client, connection);
+
+    public void Remove(GrainId client)
+    {
+        RememberIds([client]);
+        _local.TryRemove(client, out _);
+    }
+
+    public WorkerConnection? Find(GrainId client) => _local.GetValueOrDefault(client);
+
+    public bool IsWorker(GrainId client) => _local.ContainsKey(client) || _announcedAt.ContainsKey(client);
+
+    public void RememberIds(ImmutableArray<GrainId> clients)
+    {
+        foreach (var client in clients) _announcedAt[client] = time.GetTimestamp();
+    }
+
+    public void RemoveExpiredIds()
+    {
+        foreach (var entry in _announcedAt.Where(entry => time.GetElapsedTime(entry.Value) > IdLifetime)) _announcedAt.TryRemove(entry);
+    }
+}

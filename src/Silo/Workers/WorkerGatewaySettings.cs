@@ -1,0 +1,29 @@
+using System.Net;
+using Cavra.Actors.Silo.Settings;
+using Microsoft.Extensions.Configuration;
+
+namespace Cavra.Actors.Silo.Workers;
+
+/// <summary>How a silo's gateway accepts worker agents as grain clients.</summary>
+/// <param name="Tls">The certificate that workers see and the worker CA, or null to use the installation's own CA.</param>
+/// <param name="Address">The address that the gateway listens on.</param>
+/// <param name="Names">Further host names and addresses in a certificate from the installation's own CA.</param>
+public sealed record WorkerGatewaySettings(AgentTls? Tls, IPAddress Address, ImmutableArray<string> Names)
+{
+    /// <summary>Reads the settings. Returns null if this process does not accept workers on a gateway.</summary>
+    /// <exception cref="SettingException">A setting is invalid, or the cluster does not use TLS.</exception>
+    public static WorkerGatewaySettings? Read(IConfiguration configuration, ClusterSettings cluster)
+    {
+        // All roles may share one settings file, and only silos have a gateway.
+        if (!SettingTable.AcceptWorkers.Value(configuration) || cluster.Role is not (ClusterRole.Both or ClusterRole.Silo)) return null;
+        if (!cluster.IsShared)
+            throw new SettingException(
+                SettingTable.AcceptWorkers.Variable, $"needs a cluster: set {SettingTable.ClusterMembership.Variable} to postgres or redis");
+        if (cluster.Tls is null)
+            throw new SettingException(
+                SettingTable.AcceptWorkers.Variable,
+                $"needs TLS between the servers, because a plain gateway trusts every client: set {SettingTable.ClusterCertificate.Variable}, "
+                    + $"{SettingTable.ClusterKey.Variable} and {SettingTable.ClusterAuthority.Variable}");
+        return new(AgentTls.Read(configuration, Environment.CurrentDirectory), cluster.Address, AgentTls.ReadNames(configuration));
+    }
+}

@@ -1,0 +1,71 @@
+using Cavra.Actors.Application.Operations;
+using Microsoft.Extensions.Logging;
+using Orleans.Runtime.Services;
+using Orleans.Services;
+
+namespace Cavra.Actors.Silo.Workers;
+
+/// <summary>Receives the client ids of workers that are connected to other silos.</summary>
+[Alias("cavra.IWorkerIdService")]
+internal interface IWorkerIdService : IGrainService
+{
+    [Alias("AddIds")]
+    Task AddIdsAsync(ImmutableArray<GrainId> clients);
+}
+
+/// <inheritdoc cref="IWorkerIdService"/>
+internal sealed class WorkerIdService(GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, WorkerConnections connections)
+    : GrainService(id, silo, loggers), IWorkerIdService
+{
+    public Task AddIdsAsync(ImmutableArray<GrainId> clients)
+    {
+        connections.RememberIds(clients);
+        return Task.CompletedTask;
+    }
+}
+
+/// <summary>Addresses the <see cref="IWorkerIdService"/> of a silo.</summary>
+internal sealed class WorkerIdClient(IServiceProvider services) : GrainServiceClient<IWorkerIdService>(services)
+{
+    public Task AddIdsAsync(SiloAddress silo, ImmutableArray<GrainId> clients) => GetGrainService(silo).AddIdsAsync(clients);
+}
+
+/// <summary>
+/// Tells the other silos which clients are workers. A gateway forwards a call without filtering it, so <see cref="WorkerCallFilter"/> must
+/// recognize the caller on the silo that hosts the target grain. The periodic announcement reaches silos that joined later.
+/// </summary>
+internal sealed partial class WorkerIdAnnouncer(
+    WorkerConnections connections, WorkerIdClient client, IClusterMembershipService membership, ILocalSiloDetails self, TimeProvider time,
+    ILogger<WorkerIdAnnouncer> log) : RepeatedWork(TimeSpan.FromSeconds(10), time)
+{
+    // Short, because workers reconnect just when a silo has died and is still listed as active.
+    private static readonly TimeSpan AnnouncementTimeout = TimeSpan.FromSeconds(1);
+
+    public Task AnnounceAsync(ImmutableArray<GrainId> clients) => Task.WhenAll(membership.CurrentSnapshot.Members.Values
+        .Where(member => member.Status == SiloStatus.Active && !member.SiloAddress.Equals(self.SiloAddress))
+        .Select(member => AnnounceAsync(member.SiloAddress, clients)));
+
+    public override Task Look(CancellationToken cancellationToken)
+    {
+        connections.RemoveExpiredIds();
+        return connections.LocalIds is { IsEmpty: false } clients ? AnnounceAsync(clients) : Task.CompletedTask;
+    }
+
+    protected override void Failed(Exception error, bool isFirst) => LogNotAnnounced("the other silos", error.Message);
+
+    private async Task AnnounceAsync(SiloAddress silo, ImmutableArray<GrainId> clients)
+    {
+        try
+        {
+            await client.AddIdsAsync(silo, clients).WaitAsync(AnnouncementTimeout, Time);
+        }
+        catch (Exception e)
+        {
+            // The silo may be down, run an earlier release, or not accept workers. None of these must keep a worker from connecting.
+            LogNotAnnounced(silo.ToString(), e.Message);
+        }
+    }
+
+    [LoggerMessage(9302, LogLevel.Debug, "Could not announce the connected workers to {Silo}: {Problem}")]
+    private partial void LogNotAnnounced(string silo, string problem);
+}

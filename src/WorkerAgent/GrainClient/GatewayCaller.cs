@@ -1,0 +1,120 @@
+using Cavra.Actors.Workers;
+
+namespace Cavra.Actors.WorkerAgent.GrainClient;
+
+/// <summary>Calls the worker's endpoint grain, and moves to the next gateway when the connection is lost.</summary>
+internal sealed class GatewayCaller(GrainClientOptions options) : IAsyncDisposable
+{
+    private readonly GatewayRotation _rotation = new(options.Gateways);
+    private readonly SemaphoreSlim _connecting = new(1, 1);
+    private Target? _target;
+    private int _pendingCalls;
+
+    /// <summary>The gateway of the current connection, or null.</summary>
+    public GatewayAddress? Address => _target is { Connection.Closed.IsCompleted: false } target ? target.Connection.Address : null;
+
+    /// <summary>Makes a call, and connects first if necessary.</summary>
+    /// <exception cref="GatewayException">The call was refused or got no reply in time.</exception>
+    public async Task<T> CallAsync<T>(Func<IWorkerEndpoint, Task<EndpointReply<T>>> call, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        Interlocked.Increment(ref _pendingCalls);
+        try
+        {
+            return await CallAsync(await ConnectAsync(cancellationToken), call, timeout, cancellationToken);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _pendingCalls);
+        }
+    }
+
+    /// <summary>Makes a call that is meaningful only on the current connection.</summary>
+    /// <exception cref="GatewayException">There is no connection, or the call was refused or got no reply in time.</exception>
+    public Task<T> CallConnectedAsync<T>(Func<IWorkerEndpoint, Task<EndpointReply<T>>> call, TimeSpan timeout, CancellationToken cancellationToken) =>
+        _target is { Connection.Closed.IsCompleted: false } target
+            ? CallAsync(target, call, timeout, cancellationToken)
+            : Task.FromException<T>(new GatewayException(GatewayException.Unreachable, "the connection to the silo was lost"));
+
+    /// <summary>Closes the connection, so that the next call uses the next gateway.</summary>
+    public void Disconnect() => _target?.Connection.Abort();
+
+    /// <summary>Reconnects with a renewed certificate, but not during a call: credentials are handed out only once.</summary>
+    public void DisconnectIfRenewed()
+    {
+        if (_target is { } target && !ReferenceEquals(target.Connection.Certificate, options.Certificates.Current)
+            && Volatile.Read(ref _pendingCalls) == 0)
+            target.Connection.Abort();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (Interlocked.Exchange(ref _target, null) is { } target) await target.Connection.DisposeAsync();
+        _connecting.Dispose();
+    }
+
+    private static async Task<T> CallAsync<T>(
+        Target target, Func<IWorkerEndpoint, Task<EndpointReply<T>>> call, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        var connection = target.Connection;
+        EndpointReply<T> reply;
+        try
+        {
+            var calling = call(target.Endpoint);
+            // Orleans would wait for its response timeout even though the socket has closed.
+            await Task.WhenAny(calling, connection.Closed).WaitAsync(timeout, cancellationToken);
+            reply = calling.IsCompleted ? await calling : throw new IOException("the connection was closed");
+        }
+        catch (TimeoutException e)
+        {
+            throw new GatewayException(GatewayException.Unreachable, $"{connection.Address} did not answer within {timeout.TotalSeconds:0} s", e);
+        }
+        catch (OrleansException e)
+        {
+            // The gateway could not place the call, usually because another silo has just died. The rest of the message is a stack trace.
+            throw new GatewayException(GatewayException.Unavailable, $"{connection.Address} rejected the call: {e.Message.Split('\n')[0]}", e);
+        }
+        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+        {
+            // The grain returns every error of its own as a refusal, so any other exception means that this silo cannot serve the worker.
+            connection.Abort();
+            throw new GatewayException(GatewayException.Unreachable, $"the call to {connection.Address} failed: {e.Message}", e);
+        }
+
+        if (reply.Refusal is not { } refusal) return reply.Value!;
+        if (refusal.Code == GatewayException.Unreachable) connection.Abort();
+        throw new GatewayException(refusal.Code, refusal.Detail);
+    }
+
+    private async Task<Target> ConnectAsync(CancellationToken cancellationToken)
+    {
+        if (_target is { Connection.Closed.IsCompleted: false } open) return open;
+        await _connecting.WaitAsync(cancellationToken);
+        try
+        {
+            if (_target is { Connection.Closed.IsCompleted: false } opened) return opened;
+            if (Interlocked.Exchange(ref _target, null) is { } lost) await lost.Connection.DisposeAsync();
+            var address = await _rotation.GetNextAsync(cancellationToken);
+            var connection = await GatewayConnection.OpenAsync(address, options, cancellationToken);
+            return _target = await CreateTargetAsync(connection);
+        }
+        finally
+        {
+            _connecting.Release();
+        }
+    }
+
+    private async Task<Target> CreateTargetAsync(GatewayConnection connection)
+    {
+        try
+        {
+            return new Target(connection, connection.Grains.GetGrain<IWorkerEndpoint>(options.Worker));
+        }
+        catch (ArgumentException e)
+        {
+            await connection.DisposeAsync();
+            throw new GatewayException(GatewayException.Unreachable, $"the silo at {connection.Address} does not serve workers. Upgrade it", e);
+        }
+    }
+
+    private sealed record Target(GatewayConnection Connection, IWorkerEndpoint Endpoint);
+}

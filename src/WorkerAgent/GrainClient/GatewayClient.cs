@@ -1,0 +1,122 @@
+using System.Diagnostics;
+using Cavra.Actors.Credentials;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Wire;
+using Cavra.Actors.Workers;
+
+namespace Cavra.Actors.WorkerAgent.GrainClient;
+
+/// <summary>
+/// A worker's grain client. Its members expose no Orleans types, so the worker program loads Orleans only when it creates this class. Every call
+/// throws <see cref="GatewayException"/> if it is refused or gets no reply.
+/// </summary>
+public sealed class GatewayClient(GrainClientOptions options) : IAsyncDisposable
+{
+    private const int MaxMissedPings = 3;
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan OutageTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan TransferTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan DigestTimeout = TimeSpan.FromHours(2);
+
+    private readonly GatewayCaller _caller = new(options);
+    private long? _unavailableSince;
+
+    /// <summary>The connected gateway, or all configured gateways while there is no connection.</summary>
+    public string Description => _caller.Address?.ToString() ?? string.Join(", ", options.Gateways.Select(g => $"{g.Host}:{g.Port}"));
+
+    /// <inheritdoc cref="IWorkerEndpoint.RegisterAsync"/>
+    public async Task<(TimeSpan Heartbeat, TimeSpan OfflineAfter, TimeSpan FailoverGrace)> RegisterAsync(
+        AgentRegistration registration, CancellationToken cancellationToken)
+    {
+        var intervals = await RotateOnOutageAsync(_caller.CallAsync(e => e.RegisterAsync(registration), CallTimeout, cancellationToken));
+        return (intervals.Heartbeat, intervals.OfflineAfter, intervals.FailoverGrace);
+    }
+
+    /// <inheritdoc cref="IWorkerEndpoint.SendHeartbeatAsync"/>
+    public Task<HeartbeatReply> SendHeartbeatAsync(AgentHeartbeat heartbeat, CancellationToken cancellationToken) =>
+        _caller.CallAsync(e => e.SendHeartbeatAsync(heartbeat), CallTimeout, cancellationToken);
+
+    /// <inheritdoc cref="IWorkerEndpoint.OpenChannelAsync"/>
+    public Task<string> OpenChannelAsync(CancellationToken cancellationToken) =>
+        RotateOnOutageAsync(_caller.CallAsync(e => e.OpenChannelAsync(), CallTimeout, cancellationToken));
+
+    /// <inheritdoc cref="IWorkerEndpoint.SendFramesAsync"/>
+    public Task SendFramesAsync(string channelId, byte[] frames, CancellationToken cancellationToken) =>
+        _caller.CallConnectedAsync(e => e.SendFramesAsync(channelId, frames), TransferTimeout, cancellationToken);
+
+    /// <summary>Returns the next frames, or none after one ping interval. A silo that misses three pings counts as lost.</summary>
+    public Task<byte[]> ReceiveFramesAsync(string channelId, TimeSpan pingInterval, CancellationToken cancellationToken)
+    {
+        _caller.DisconnectIfRenewed();
+        var timeout = pingInterval * (MaxMissedPings + 1);
+        return RotateOnOutageAsync(_caller.CallConnectedAsync(e => e.ReceiveFramesAsync(channelId, pingInterval), timeout, cancellationToken));
+    }
+
+    /// <inheritdoc cref="IWorkerEndpoint.CloseChannelAsync"/>
+    public Task CloseChannelAsync(string channelId) =>
+        _caller.CallConnectedAsync(e => e.CloseChannelAsync(channelId), CloseTimeout, CancellationToken.None);
+
+    /// <inheritdoc cref="IWorkerEndpoint.LeaseCredentialsAsync"/>
+    public Task<byte[]> LeaseCredentialsAsync(CredentialRun run, CancellationToken cancellationToken) =>
+        _caller.CallAsync(e => e.LeaseCredentialsAsync(run), CallTimeout, cancellationToken);
+
+    /// <summary>Records what happened to leases. Idempotent.</summary>
+    public Task NoteLeasesAsync(CredentialRun run, ImmutableArray<LeaseNote> notes, CancellationToken cancellationToken) =>
+        _caller.CallAsync(e => e.NoteLeasesAsync(run, JsonSerializer.SerializeToUtf8Bytes(notes, WireJson.Options)), CallTimeout, cancellationToken);
+
+    /// <inheritdoc cref="IWorkerEndpoint.CertifyLoginAsync"/>
+    public Task<ImmutableArray<string>> CertifyLoginAsync(CertificateRequest request, CancellationToken cancellationToken)
+    {
+        var login = new LoginRequest(request.Run, request.Host, request.Login, request.Nonce, request.PublicKey, request.Call);
+        return _caller.CallAsync(e => e.CertifyLoginAsync(login), CallTimeout, cancellationToken);
+    }
+
+    /// <inheritdoc cref="IWorkerEndpoint.LoadFileAsync"/>
+    public Task<byte[]> LoadFileAsync(SessionId session, string sha256, CancellationToken cancellationToken) =>
+        _caller.CallAsync(e => e.LoadFileAsync(session, sha256), TransferTimeout, cancellationToken);
+
+    /// <inheritdoc cref="IWorkerEndpoint.GetKeptFileRoomAsync"/>
+    public Task<(long Bytes, string Limit)> GetKeptFileRoomAsync(SessionId session, CancellationToken cancellationToken) =>
+        _caller.CallAsync(e => e.GetKeptFileRoomAsync(session), CallTimeout, cancellationToken);
+
+    /// <inheritdoc cref="IWorkerEndpoint.KeepFileAsync"/>
+    public Task<(long Stored, bool IsWhole)> KeepFileAsync(
+        SessionId session, string sha256, long size, long offset, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
+    {
+        // Orleans serializes later, on another thread, and the caller reuses its buffer after a timeout.
+        var chunk = new KeptFileChunk(sha256, size, offset, content.ToArray());
+        return _caller.CallAsync(e => e.KeepFileAsync(session, chunk), content.IsEmpty ? DigestTimeout : TransferTimeout, cancellationToken);
+    }
+
+    /// <inheritdoc cref="IWorkerEndpoint.DrainAsync"/>
+    public Task DrainAsync(CancellationToken cancellationToken) => _caller.CallAsync(e => e.DrainAsync(), CallTimeout, cancellationToken);
+
+    /// <inheritdoc cref="IWorkerEndpoint.UnregisterAsync"/>
+    public Task<bool> UnregisterAsync(CancellationToken cancellationToken) =>
+        _caller.CallAsync(e => e.UnregisterAsync(), CallTimeout, cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => _caller.DisposeAsync();
+
+    /// <summary>Leaves a silo that is frozen or cut off, although its socket is still open.</summary>
+    private async Task<T> RotateOnOutageAsync<T>(Task<T> call)
+    {
+        try
+        {
+            var result = await call;
+            _unavailableSince = null;
+            return result;
+        }
+        catch (GatewayException e) when (e.InnerException is TimeoutException || (e.Code == GatewayException.Unavailable && IsOutageTooLong()))
+        {
+            _unavailableSince = null;
+            _caller.Disconnect();
+            throw;
+        }
+    }
+
+    // Every silo is briefly unavailable after another one has died, and changing silos then would only delay the worker.
+    private bool IsOutageTooLong() => Stopwatch.GetElapsedTime(_unavailableSince ??= Stopwatch.GetTimestamp()) > OutageTimeout;
+}

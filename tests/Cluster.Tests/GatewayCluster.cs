@@ -1,0 +1,83 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Cavra.Actors.Installation.Keys;
+using Cavra.Actors.Silo.Workers;
+using Cavra.Actors.WorkerAgent.GrainClient;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cavra.Actors.Cluster;
+
+/// <summary>A TestingHost cluster with mutual TLS and a worker CA, and the means to connect the worker's real grain client to it.</summary>
+public sealed class GatewayCluster : IAsyncLifetime
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("cavra-gateway-").FullName;
+    private readonly WorkerAuthority _authority = WorkerAuthority.Create(DateTimeOffset.UtcNow.AddYears(-2));
+    private readonly List<CertificateFiles> _opened = [];
+    private string _trustedFile = "";
+
+    internal WholeCluster Cluster { get; private set; } = null!;
+
+    internal bool AcceptsWorkers { get; init; } = true;
+
+    public async ValueTask InitializeAsync() => Cluster = await WholeCluster.StartAsync(new() { Settings = CreateSettings() });
+
+    public async ValueTask DisposeAsync()
+    {
+        if (Cluster is not null) await Cluster.DisposeAsync();
+        foreach (var files in _opened) files.Dispose();
+        _authority.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    internal Dictionary<string, string> CreateSettings()
+    {
+        var now = DateTimeOffset.UtcNow;
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var member = new CertificateRequest("CN=cluster", key, HashAlgorithmName.SHA256).CreateSelfSigned(now.AddDays(-1), now.AddDays(1));
+        var gateway = _authority.IssueServer([], now);
+        return new()
+        {
+            ["CLUSTER:ACCEPT_WORKERS"] = AcceptsWorkers.ToString(),
+            ["CLUSTER:TLS:CERT"] = WriteFile(member.ExportCertificatePem()),
+            ["CLUSTER:TLS:KEY"] = WriteFile(key.ExportPkcs8PrivateKeyPem()),
+            ["CLUSTER:TLS:CA"] = WriteFile(member.ExportCertificatePem()),
+            ["AGENT_TLS:CERT"] = WriteFile(gateway.CertificatePem),
+            ["AGENT_TLS:KEY"] = WriteFile(gateway.KeyPem),
+            ["AGENT_TLS:CA"] = _trustedFile = WriteFile(_authority.CertificatePem),
+            ["WORKERS:HEARTBEAT"] = "1s",
+        };
+    }
+
+    /// <summary>Enrolls a worker. Its certificate is valid for one year from <paramref name="issuedAt"/>.</summary>
+    internal GrainClientOptions Enroll(string worker, string tenant = "demo", DateTimeOffset? issuedAt = null, WorkerAuthority? signer = null)
+    {
+        var issued = (signer ?? _authority).IssueWorker(worker, tenant, issuedAt ?? DateTimeOffset.UtcNow);
+        var (certificate, key, trusted) = (WriteFile(issued.CertificatePem), WriteFile(issued.KeyPem), WriteFile(_authority.CertificatePem));
+        _opened.Add(new CertificateFiles("worker", certificate, key, trusted, TimeProvider.System, _ => null));
+        var silos = Cluster.Servers.Silos.Select(silo => silo.GetRequiredService<ILocalSiloDetails>()).ToList();
+        var gateways = silos.Select(silo => new DnsEndPoint("127.0.0.1", silo.GatewayAddress.Endpoint.Port));
+        return new(worker, [.. gateways], silos[0].ClusterId, _opened[^1]) { ConfigureServices = JoinInMemoryNetwork };
+    }
+
+    /// <summary>Replaces the CA file of the silos, and reloads it without waiting for their timer.</summary>
+    internal void ReplaceWorkerAuthority(WorkerAuthority replacement)
+    {
+        File.WriteAllText(_trustedFile, replacement.CertificatePem);
+        foreach (var silo in Cluster.Servers.Silos) silo.GetRequiredService<GatewayCertificates>().Files!.Look();
+    }
+
+    private void JoinInMemoryNetwork(IServiceCollection services)
+    {
+        var key = services.First(service => service.IsKeyedService && service.ServiceType == typeof(IConnectionFactory)).ServiceKey;
+        services.AddKeyedSingleton(key, Cluster.Servers.ClientServices.GetRequiredKeyedService<IConnectionFactory>(key));
+    }
+
+    private string WriteFile(string text)
+    {
+        var path = Path.Combine(_folder, Guid.NewGuid().ToString("N"));
+        File.WriteAllText(path, text);
+        return path;
+    }
+}

@@ -1,0 +1,192 @@
+using System.Net;
+using Cavra.Actors.Installation.Keys;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Silo;
+using Cavra.Actors.Silo.Settings;
+using Cavra.Actors.Silo.Workers;
+using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.WorkerAgent.GrainClient;
+using Cavra.Actors.Workers;
+using Cavra.Actors.Workers.Channel;
+using Microsoft.Extensions.Configuration;
+using static Cavra.Actors.Grains.Sessions.SessionGiven;
+
+namespace Cavra.Actors.Cluster;
+
+/// <summary>The worker's real Orleans client against the production silo configuration on TestingHost.</summary>
+public sealed class GrainClientWorkerTests(GatewayCluster gateway) : IClassFixture<GatewayCluster>
+{
+    private static readonly AgentRegistration Registration = new()
+    {
+        Capabilities = ["shell"],
+        NetworkSegment = "local",
+        Environments = [TargetEnvironment.Dev, TargetEnvironment.Staging, TargetEnvironment.Prod],
+        Sandbox = ["dev-flex"],
+    };
+
+    private WholeCluster Cluster => gateway.Cluster;
+
+    [Fact]
+    public async Task Worker_CompletesARun_AndAnotherAfterItsSiloIsKilled()
+    {
+        await using var own = new GatewayCluster();
+        await own.InitializeAsync();
+        await using var server = CreateServer(own.Enroll("worker-a"));
+        await server.Register(Registration, default);
+        await using var first = await server.Connect(default);
+        await own.Cluster.StartRunAsync(1, Steps(2));
+        await ServeRunAsync(first, 1);
+        (await own.Cluster.UntilAsync(1, SessionState.Completed)).TransportChannel.ShouldBe(TransportChannel.Grain);
+        var killed = server.Description;
+
+        await own.Cluster.Servers.KillSiloAsync();
+        await using var second = await ReconnectAsync(server);
+        await own.Cluster.StartRunAsync(2, Steps(2));
+        await ServeRunAsync(second, 2);
+
+        (await own.Cluster.UntilAsync(2, SessionState.Completed)).WorkerId.ShouldBe(new("worker-a"));
+        server.Description.ShouldNotBe(killed);
+    }
+
+    [Fact]
+    public async Task Registration_TakesNameAndTenantFromTheCertificate()
+    {
+        await using var server = CreateServer(gateway.Enroll("claims", tenant: "other"));
+
+        await server.Register(Registration with { WorkerId = "somebody", Tenants = [Demo], InProcess = true }, default);
+
+        var view = (await Cluster.Worker("claims").View()).ShouldNotBeNull();
+        view.Tenants.ShouldBe([new("other")]);
+        view.InProcess.ShouldBeFalse();
+        (await Cluster.Worker("somebody").View()).ShouldBeNull();
+    }
+
+    [Fact]
+    public async Task EndpointOfAnotherWorker_IsRefused() =>
+        (await FailToRegisterAsync(gateway.Enroll("mine") with { Worker = "theirs" })).Code.ShouldBe("worker_mismatch");
+
+    [Fact]
+    public async Task InvalidRequests_AreRefused_AndInvalidFramesAnswered()
+    {
+        await using var server = CreateServer(gateway.Enroll("invalid", tenant: "other"));
+        Func<Task>[] requests =
+        [
+            () => server.Register(Registration with { MaxConcurrency = 0 }, default),
+            () => server.Heartbeat(new() { CurrentLoad = -1 }, default),
+            () => server.LoadFile(new(1), "../key", default),
+            () => server.KeepFile(new(1), new(new string('a', 64), 1, -1, default), default),
+            () => server.LeaseCredentials(new() { SessionId = new(1), AssignmentId = new("a"), StepNumber = 0, Attempt = 1 }, default),
+        ];
+        foreach (var request in requests) (await Should.ThrowAsync<AgentServerException>(request)).Code.ShouldBe("validation_failed");
+
+        await server.Register(Registration, default);
+        await using var link = await server.Connect(default);
+        await link.Send([new StepStartedFrame { SessionId = new(1), AssignmentId = new("a"), StepNumber = 0, Attempt = 1 }], default);
+
+        var answer = await link.Receive(default).AsTask().WaitAsync(WholeCluster.Patience);
+        answer.ShouldHaveSingleItem().ShouldBeOfType<AckFrame>().Code.ShouldBe("malformed_frame");
+    }
+
+    [Fact]
+    public async Task OtherGrains_RejectAWorkersCalls_OnEverySilo()
+    {
+        var options = gateway.Enroll("curious");
+        var address = new GatewayAddress("127.0.0.1", new IPEndPoint(IPAddress.Loopback, options.Gateways[0].Port));
+        await using var connection = await GatewayConnection.OpenAsync(address, options, default);
+        var names = Enumerable.Range(1, 24).Select(n => $"target-{n}").ToList();
+        foreach (var name in names) await Cluster.Worker(name).View();
+        IAgentWorker GetWorker(string name) => connection.Grains.GetGrain<IAgentWorker>(name);
+
+        // Another silo learns the worker's id in the background if it is too busy to answer the first announcement.
+        await WholeCluster.WaitUntilAsync(async () =>
+        {
+            var errors = await Task.WhenAll(names.Select(async name => await Record.ExceptionAsync(() => GetWorker(name).View())));
+            return errors.All(error => error is UnauthorizedAccessException);
+        });
+    }
+
+    [Fact]
+    public async Task ExpiredOrForeignCertificate_CannotConnect()
+    {
+        using var foreign = WorkerAuthority.Create(DateTimeOffset.UtcNow);
+
+        (await FailToRegisterAsync(gateway.Enroll("expired", issuedAt: DateTimeOffset.UtcNow.AddDays(-366)))).Code.ShouldBe("unreachable");
+        (await FailToRegisterAsync(gateway.Enroll("foreign", signer: foreign))).Code.ShouldBe("unreachable");
+    }
+
+    [Fact]
+    public async Task RemovedCa_DisconnectsItsWorkers()
+    {
+        await using var own = new GatewayCluster();
+        await own.InitializeAsync();
+        await using var server = CreateServer(own.Enroll("locked-out"));
+        await server.Register(Registration, default);
+        await using var link = await server.Connect(default);
+        using var replacement = WorkerAuthority.Create(DateTimeOffset.UtcNow);
+
+        own.ReplaceWorkerAuthority(replacement);
+
+        await Should.ThrowAsync<AgentServerException>(() => link.Receive(default).AsTask().WaitAsync(WholeCluster.Patience));
+        (await Should.ThrowAsync<AgentServerException>(() => server.Register(Registration, default))).Code.ShouldBe("unreachable");
+    }
+
+    [Fact]
+    public async Task SiloWithoutTheSetting_DoesNotAcceptWorkers()
+    {
+        await using var own = new GatewayCluster { AcceptsWorkers = false };
+        await own.InitializeAsync();
+
+        (await FailToRegisterAsync(own.Enroll("unwanted"))).Message.ShouldContain("CAVRA_CLUSTER__ACCEPT_WORKERS=true");
+    }
+
+    [Fact]
+    public void AcceptingWorkers_WithoutClusterTls_OrWithOneCaForBoth_IsAStartupError()
+    {
+        var settings = gateway.CreateSettings();
+        (settings["DATABASE"], settings["CLUSTER:ROLE"], settings["AGENT_TLS:CA"]) = ("Host=unused", "silo", settings["CLUSTER:TLS:CA"]);
+        var sharedCa = ReadCluster(settings);
+        var certificates = ClusterCertificates.Load(sharedCa.Tls!);
+        using var files = certificates.Files;
+
+        Should.Throw<SettingException>(() => new GatewayCertificates(certificates, sharedCa.WorkerGateway!)).Message.ShouldContain("separate CAs");
+        Should.Throw<SettingException>(() => ReadCluster(settings.Where(s => !s.Key.StartsWith("CLUSTER:TLS", StringComparison.Ordinal))))
+            .Message.ShouldStartWith("CAVRA_CLUSTER__ACCEPT_WORKERS needs TLS");
+    }
+
+    private static ClusterSettings ReadCluster(IEnumerable<KeyValuePair<string, string>> settings) =>
+        ClusterSettings.Read(new ConfigurationBuilder().AddInMemoryCollection(settings!).Build());
+
+    private static GrainAgentServer CreateServer(GrainClientOptions options) =>
+        new(new GatewayClient(options), ChannelPing.Interval, problem => Assert.Fail(problem));
+
+    private static async Task<AgentServerException> FailToRegisterAsync(GrainClientOptions options)
+    {
+        await using var server = CreateServer(options);
+        return await Should.ThrowAsync<AgentServerException>(() => server.Register(Registration, default));
+    }
+
+    private static async Task<IAgentLink> ReconnectAsync(GrainAgentServer server)
+    {
+        IAgentLink? link = null;
+        await WholeCluster.WaitUntilAsync(async () => await Record.ExceptionAsync(async () =>
+        {
+            await server.Register(Registration, default);
+            link = await server.Connect(default);
+        }) is not AgentServerException);
+        return link.ShouldNotBeNull();
+    }
+
+    /// <summary>Accepts a run and reports success for each step, until the server ends the assignment.</summary>
+    private static async Task ServeRunAsync(IAgentLink link, long run)
+    {
+        using var timeout = new CancellationTokenSource(WholeCluster.Patience);
+        while (true)
+        {
+            foreach (var frame in (await link.Receive(timeout.Token)).OfType<SessionFrame>().Where(frame => frame.SessionId.Value == run))
+            {
+                if (frame is CancelFrame) return;
+                await link.Send(RobotWorker.CreateReplies(frame), timeout.Token);
+            }
+        }
+    }
+}

@@ -1,0 +1,36 @@
+using System.Net;
+using Cavra.Actors.WorkerAgent.Hosting;
+
+namespace Cavra.Actors.WorkerAgent.Tests.Hosting;
+
+public sealed class TransportSettingsTests
+{
+    private static readonly string[] GrainClient = ["--name", "w", "--transport", "orleans"];
+
+    [Fact]
+    public void OrleansTransport_NeedsNoApi_AndConfinesSteps()
+    {
+        var settings = WorkerSettings.Read([.. GrainClient, "--gateway", "silo-1:30000, [fd00::1]:30001", "--key", "w.key"], "/srv");
+
+        settings.Gateways.ShouldBe([new DnsEndPoint("silo-1", 30000), new DnsEndPoint("fd00::1", 30001)]);
+        settings.Agent.GatewayPorts.ShouldBe([30000, 30001]);
+        settings.Agent.PrivatePaths.ShouldContain("/srv/w.key");
+    }
+
+    [Fact]
+    public void DefaultTransport_IsTheWebSocket() =>
+        WorkerSettings.Read(["--name", "w", "--api", "https://x:1", "--gateway", "silo-1:30000"], "/srv").Gateways.ShouldBeEmpty();
+
+    [Theory]
+    [InlineData("--transport orleans needs --gateway")]
+    [InlineData("must be websocket or orleans, not 'grpc'", "--transport", "grpc")]
+    [InlineData("'silo-1' is not HOST:PORT", "--gateway", "silo-1")]
+    [InlineData("'silo-1:0' is not HOST:PORT", "--gateway", "silo-1:0")]
+    [InlineData("'fd00::1' is not HOST:PORT", "--gateway", "fd00::1")]
+    [InlineData("'https://silo-1:30000' is not HOST:PORT", "--gateway", "https://silo-1:30000")]
+    [InlineData("--gateway is not on loopback", "--gateway", "silo-1:30000", "--bench-noop-executor")]
+    [InlineData("--host-access services cannot be combined", "--gateway", "silo-1:30000", "--host-access", "services")]
+    [InlineData("is inside /usr, which steps can read", "--gateway", "silo-1:30000", "--key", "/usr/local/etc/worker.key")]
+    public void InvalidOrUnconfinableSettings_AreRejected(string expected, params string[] arguments) =>
+        Should.Throw<AgentStartException>(() => WorkerSettings.Read([.. GrainClient, .. arguments], "/srv")).Message.ShouldContain(expected);
+}

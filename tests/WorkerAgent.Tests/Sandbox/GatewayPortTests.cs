@@ -1,0 +1,43 @@
+using System.Net;
+using Cavra.Actors.WorkerAgent.Sandbox;
+using Cavra.Actors.WorkerAgent.Sandbox.Egress;
+
+namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
+
+/// <summary>No sandbox of a grain client gets a route to a gateway port. These tests open no connection.</summary>
+public sealed class GatewayPortTests(SandboxFixture sandbox) : IClassFixture<SandboxFixture>
+{
+    private const int GatewayPort = 30000;
+
+    [Theory]
+    [InlineData("127.0.0.1")]
+    [InlineData("localhost")]
+    [InlineData("[::ffff:127.0.0.1]")]
+    public void Preflight_RejectsThePort_EvenInAnAllowedNetwork(string host)
+    {
+        var targets = new TargetResolver(EgressRules.Parse("127.0.0.0/8")!) { GatewayPorts = [GatewayPort] };
+
+        targets.Refusal($"{host}:{GatewayPort}").ShouldNotBeNull().ShouldContain("the cluster's gateway");
+        targets.Refusal($"{host}:{GatewayPort + 1}").ShouldBeNull();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Launcher_RejectsThePort_DirectlyAndThroughAJumpHost(bool throughJumpHost)
+    {
+        var launcher = new SandboxLauncher(sandbox.Launcher.Program, sandbox.NewWorkFolder(), null, sandbox.Launcher.User)
+        {
+            GatewayPorts = [GatewayPort],
+        };
+        var target = new PinnedTarget("silo", IPAddress.Loopback, GatewayPort)
+        {
+            Through = throughJumpHost ? _ => throw new InvalidOperationException("The jump host must not be used.") : null,
+        };
+        var request = sandbox.Request("prod-standard", "/bin/true") with { Network = [target] };
+
+        var error = await Should.ThrowAsync<SandboxException>(() => launcher.Start(request, CancellationToken.None));
+
+        error.Message.ShouldContain("silo:30000 uses the port of the cluster's gateway");
+    }
+}
