@@ -1,4 +1,5 @@
 using Cavra.Actors.Cli;
+using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Sessions;
@@ -7,7 +8,11 @@ namespace Cavra.Actors.SystemTests.Sessions;
 internal static class TypedClient
 {
     /// <summary>Its exit code, and all that it printed.</summary>
-    public static async Task<(int Code, string Output)> Run(RunningInstallation installation, string folder, params string[] words)
+    public static Task<(int Code, string Output)> Run(RunningInstallation installation, string folder, params string[] words) =>
+        Run(installation.Data, folder, words);
+
+    /// <summary>The same for the installation in a data directory.</summary>
+    public static async Task<(int Code, string Output)> Run(DataDirectory data, string folder, params string[] words)
     {
         using var output = new StringWriter(CultureInfo.InvariantCulture);
         var context = new CliContext
@@ -15,7 +20,7 @@ internal static class TypedClient
             Out = output,
             Error = output,
             In = TextReader.Null,
-            Variable = name => name == "CAVRA_DATA" ? installation.Data.Root : null,
+            Variable = name => name == "CAVRA_DATA" ? data.Root : null,
             CurrentDirectory = folder,
         };
         return (await CommandLine.RunAsync(words, context), output.ToString());

@@ -11,16 +11,20 @@ namespace Cavra.Actors.SystemTests.Workers;
 /// </summary>
 internal sealed class TrustingHost : IAsyncDisposable
 {
-    private readonly RunningInstallation _installation;
+    private readonly Func<string, HttpClient> _client;
     private readonly Uri _path;
 
-    private TrustingHost(RunningInstallation installation, string name) =>
-        (_installation, _path) = (installation, new Uri("/api/v1/hosts/" + name, UriKind.Relative));
+    private TrustingHost(Func<string, HttpClient> client, string name) =>
+        (_client, _path) = (client, new Uri("/api/v1/hosts/" + name, UriKind.Relative));
 
     /// <summary>Makes the CA, brings its key to the host, and adds the host to the inventory.</summary>
-    public static async Task<TrustingHost> Add(RunningInstallation installation, SshHost host, string group = "trusting", string? jumpHost = null)
+    public static Task<TrustingHost> Add(RunningInstallation installation, SshHost host, string group = "trusting", string? jumpHost = null) =>
+        Add(installation.Client, host, group, jumpHost);
+
+    /// <summary>The same for any installation, given its API client for a token name.</summary>
+    public static async Task<TrustingHost> Add(Func<string, HttpClient> client, SshHost host, string group = "trusting", string? jumpHost = null)
     {
-        using var admin = installation.Client("admin");
+        using var admin = client("admin");
         using var made = await admin.PostAsJsonAsync(new Uri("/api/v1/host-ca", UriKind.Relative), new JsonObject());
         made.StatusCode.ShouldBe(HttpStatusCode.OK, await made.Content.ReadAsStringAsync());
         var authority = (await made.Content.ReadFromJsonAsync<JsonNode>())!["keys"]![0]!["public_key"]!.GetValue<string>();
@@ -39,7 +43,7 @@ internal sealed class TrustingHost : IAsyncDisposable
         };
         if (jumpHost is not null)
             body["jump_host"] = jumpHost;
-        var trusting = new TrustingHost(installation, host.Name);
+        var trusting = new TrustingHost(client, host.Name);
         using var added = await admin.PutAsJsonAsync(trusting._path, body);
         added.StatusCode.ShouldBe(HttpStatusCode.Created, await added.Content.ReadAsStringAsync());
         return trusting;
@@ -48,7 +52,7 @@ internal sealed class TrustingHost : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        using var admin = _installation.Client("admin");
+        using var admin = _client("admin");
         using var removed = await admin.DeleteAsync(_path);
         removed.StatusCode.ShouldBe(HttpStatusCode.OK, await removed.Content.ReadAsStringAsync());
     }

@@ -18,6 +18,7 @@ internal static class ClusterCommand
         var apis = Count("--apis", "API hosts; any client may use any of them.");
         var workers = Count("--workers", "Local workers.");
         var engines = Count("--engines", "Hosts with the role worker, which run steps as clients of the cluster.", least: 0, whenAbsent: 0);
+        var transport = CreateTransportOption();
         var config = new Option<string?>("--config") { Description = "JSON file of settings; environment variables win.", HelpName = "FILE" };
         var command = new Command(
             "up",
@@ -28,6 +29,7 @@ internal static class ClusterCommand
             apis,
             workers,
             engines,
+            transport,
             config,
         };
         if (!ManagedProgram.IsThis) return command.ByManagedProgram();
@@ -43,7 +45,8 @@ internal static class ClusterCommand
             await Leftovers.StopAsync(context, settings.Data);
             Ports.MustBeFree("CAVRA_API_PORT", settings.ApiPort);
             Ports.MustBeFree("CAVRA_AGENT_PORT", settings.AgentPort);
-            var cluster = new LocalCluster(context, new LocalInstallation(context, settings, programs), programs);
+            using var gateways = parsed.GetValue(transport) == "orleans" ? new LocalGateways(context, settings.Data) : null;
+            var cluster = new LocalCluster(context, new LocalInstallation(context, settings, programs), programs, gateways);
             using var supervisor = new ClusterSupervisor(context, cluster, parsed.GetValue(silos), parsed.GetValue(apis), parsed.GetValue(engines));
             return await supervisor.RunAsync();
         });
@@ -68,6 +71,12 @@ internal static class ClusterCommand
             return ExitCodes.Ok;
         });
     }
+
+    private static Option<string> CreateTransportOption() => new Option<string>("--transport")
+    {
+        Description = "How local workers connect: as grain clients of the silos, or by WebSocket to the API hosts.",
+        DefaultValueFactory = _ => "orleans",
+    }.AcceptOnlyFromAmong("orleans", "websocket");
 
     private static string Release(JsonElement member) => member.Text("release") is { Length: > 0 } release ? release : "an earlier release";
 

@@ -48,9 +48,7 @@ internal sealed class ClusterSupervisor(CliContext context, LocalCluster cluster
         for (var number = 1; number <= cluster.Installation.Settings.Workers; number++)
         {
             var which = number;
-            // Spread over the hosts; each worker knows them all, and goes to the next when its own is gone.
-            var agents = hosts.Skip((which - 1) % apis).Concat(hosts.Take((which - 1) % apis)).Select(h => h.Agent).ToList();
-            Add(ProgramRole.Worker, () => cluster.Installation.Worker(which, agents)).Supervise(cancellationToken);
+            Add(ProgramRole.Worker, () => cluster.Worker(which, [.. hosts.Select(host => host.Agent)])).Supervise(cancellationToken);
         }
     }
 

@@ -7,7 +7,7 @@ namespace Cavra.Actors.Cli.Dev.Cluster;
 /// <summary>
 /// The programs of a cluster on this machine: how each is started. All share one data directory; each host has a name, and its files have it too.
 /// </summary>
-internal sealed class LocalCluster(CliContext context, LocalInstallation installation, Programs programs)
+internal sealed class LocalCluster(CliContext context, LocalInstallation installation, Programs programs, LocalGateways? gateways)
 {
     internal const string DatabaseHost = "database";
 
@@ -85,8 +85,18 @@ internal sealed class LocalCluster(CliContext context, LocalInstallation install
         );
     }
 
-    internal ChildProgram Silo(int number) =>
-        Host(SiloName(number), "silo " + LocalInstallation.Text(number), "silo", new() { ["CAVRA_API_PORT"] = "0" });
+    internal ChildProgram Silo(int number) => Host(
+        SiloName(number), "silo " + LocalInstallation.Text(number), "silo",
+        new(gateways?.GetSiloVariables(number) ?? []) { ["CAVRA_API_PORT"] = "0" });
+
+    /// <summary>A local worker. Each knows all servers and starts with a different one.</summary>
+    internal ChildProgram Worker(int number, IReadOnlyList<string> agentPorts)
+    {
+        var servers = gateways?.Addresses ?? agentPorts;
+        var first = (number - 1) % servers.Count;
+        var ordered = servers.Skip(first).Concat(servers.Take(first));
+        return gateways is null ? installation.Worker(number, ordered) : installation.GrainClientWorker(number, ordered);
+    }
 
     internal ChildProgram Api(int number)
     {
@@ -122,6 +132,7 @@ internal sealed class LocalCluster(CliContext context, LocalInstallation install
         else
         {
             variables["CAVRA_DATABASE"] = _database;
+            foreach (var (variable, file) in gateways?.GetTlsVariables() ?? []) variables[variable] = file;
             variables["CAVRA_CLUSTER__MEMBERSHIP"] = HasRedis ? "redis" : "postgres";
             if (HasRedis) variables["CAVRA_CLUSTER__REDIS"] = "!" + Socket;
             // Short on one machine, where nothing but a death silences a silo for long.

@@ -26,7 +26,14 @@ internal sealed class LocalInstallation(CliContext context, UpSettings settings,
 
     /// <param name="number">1, 2, ...</param>
     /// <param name="agents">Agent ports, the preferred one first.</param>
-    internal ChildProgram Worker(int number, params IEnumerable<string> agents)
+    internal ChildProgram Worker(int number, params IEnumerable<string> agents) =>
+        CreateWorker(number, ["--transport", "websocket", "--api", string.Join(',', agents)]);
+
+    /// <summary>A worker that connects to the silos' gateways as a grain client, the preferred gateway first.</summary>
+    internal ChildProgram GrainClientWorker(int number, IEnumerable<string> gateways) =>
+        CreateWorker(number, ["--transport", "orleans", "--gateway", string.Join(',', gateways)]);
+
+    private ChildProgram CreateWorker(int number, string[] connection)
     {
         var id = DataDirectory.LocalWorkerId(number);
         var folder = Data.Worker(id);
@@ -35,7 +42,7 @@ internal sealed class LocalInstallation(CliContext context, UpSettings settings,
             [
                 .. OwnRuntime.Argv(programs.WorkerAgent), .. Config(),
                 "--name", id,
-                "--api", string.Join(',', agents),
+                .. connection,
                 "--cert", Path.Combine(folder, "worker.crt"),
                 "--key", Path.Combine(folder, "worker.key"),
                 "--ca", Path.Combine(folder, "ca.crt"),

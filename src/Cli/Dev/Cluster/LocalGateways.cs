@@ -1,0 +1,72 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Cavra.Actors.Cli.Dev.Up;
+using Cavra.Actors.Installation.Files;
+
+namespace Cavra.Actors.Cli.Dev.Cluster;
+
+/// <summary>What a local cluster needs so that its workers can connect as grain clients: stable gateway ports, and TLS between the servers.</summary>
+internal sealed class LocalGateways(CliContext context, DataDirectory data) : IDisposable
+{
+    private const int CertificateYears = 10;
+    private readonly SortedDictionary<int, Socket> _ports = [];
+    private Dictionary<string, string>? _tls;
+
+    /// <summary>The gateways of all silos so far, as <c>HOST:PORT</c>.</summary>
+    internal IReadOnlyList<string> Addresses => [.. _ports.Values.Select(socket => socket.LocalEndPoint!.ToString()!)];
+
+    /// <summary>The settings of a silo. It gets the same port after a restart, because the workers know the silos by address.</summary>
+    internal IEnumerable<KeyValuePair<string, string>> GetSiloVariables(int number)
+    {
+        if (!_ports.TryGetValue(number, out var socket)) _ports[number] = socket = ReservePort();
+        var endPoint = (IPEndPoint)socket.LocalEndPoint!;
+        yield return new("CAVRA_CLUSTER__ACCEPT_WORKERS", "true");
+        yield return new("CAVRA_CLUSTER__ADDRESS", endPoint.Address.ToString());
+        yield return new("CAVRA_CLUSTER__GATEWAY_PORT", LocalInstallation.Text(endPoint.Port));
+    }
+
+    /// <summary>The TLS settings of every server. Creates a certificate for this start, unless the environment names one.</summary>
+    internal Dictionary<string, string> GetTlsVariables() =>
+        _tls ??= context.Variable("CAVRA_CLUSTER__TLS__CERT") is null ? WriteCertificate() : [];
+
+    public void Dispose()
+    {
+        foreach (var socket in _ports.Values) socket.Dispose();
+    }
+
+    // A socket that is bound but does not listen keeps the port from other programs, and still lets the silo bind it.
+    private Socket ReservePort()
+    {
+        var address = IPAddress.TryParse(context.Variable("CAVRA_CLUSTER__ADDRESS"), out var given) ? given : IPAddress.Loopback;
+        var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            socket.Bind(new IPEndPoint(address, 0));
+            return socket;
+        }
+        catch (SocketException e)
+        {
+            socket.Dispose();
+            throw new CliFailureException($"cannot listen on {address}: {e.Message}. Set CAVRA_CLUSTER__ADDRESS to an address of this machine.");
+        }
+    }
+
+    private Dictionary<string, string> WriteCertificate()
+    {
+        var (certificateFile, keyFile) = (Path.Combine(data.Keys, "cluster.crt"), Path.Combine(data.Keys, "cluster.key"));
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var now = DateTimeOffset.UtcNow;
+        using var certificate = new CertificateRequest("CN=Cavra local cluster", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(now.AddDays(-1), now.AddYears(CertificateYears));
+        PrivateFile.Write(keyFile, key.ExportPkcs8PrivateKeyPem() + "\n");
+        PrivateFile.Write(certificateFile, certificate.ExportCertificatePem() + "\n");
+        return new()
+        {
+            ["CAVRA_CLUSTER__TLS__CERT"] = certificateFile,
+            ["CAVRA_CLUSTER__TLS__KEY"] = keyFile,
+            ["CAVRA_CLUSTER__TLS__CA"] = certificateFile,
+        };
+    }
+}

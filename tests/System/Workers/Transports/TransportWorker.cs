@@ -1,0 +1,149 @@
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.SystemTests.Cluster;
+using Cavra.Actors.SystemTests.Sessions;
+using Cavra.Actors.Testing;
+
+namespace Cavra.Actors.SystemTests.Workers.Transports;
+
+/// <summary>
+/// An enrolled worker process on one transport of the shared cluster. It alone offers the capability <see cref="Name"/>. It gets its certificate
+/// and the servers' addresses, and nothing else of the installation.
+/// </summary>
+public abstract class TransportWorker(ClusterOfProcesses processes, string transport) : IAsyncLifetime
+{
+    internal static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
+    private readonly List<Process> _started = [];
+
+    internal RunningCluster Cluster => processes.Running;
+
+    internal string Name => "over-" + transport;
+
+    internal bool IsGrainClient => transport == "orleans";
+
+    /// <summary>Holds the key. Steps that see the machine can see this folder, unlike the temporary directory.</summary>
+    internal string Folder { get; } = Path.Combine(AppContext.BaseDirectory, $"worker-{Guid.NewGuid():N}");
+
+    internal SessionClient Client { get; private set; } = null!;
+
+    internal Process Process { get; private set; } = null!;
+
+    /// <summary>The server that a newly started worker connects to.</summary>
+    internal string FirstServer => IsGrainClient ? "silo-1" : "api-2";
+
+    /// <summary>The silos' gateways, as <c>cluster up</c> passes them to its first local worker.</summary>
+    internal string Gateways => File.ReadAllText($"/proc/{PidsFile.Read(Cluster.Data.PidsFile)!.Workers[0]}/cmdline")
+        .Split('\0').SkipWhile(argument => argument != "--gateway").ElementAt(1);
+
+    public async ValueTask InitializeAsync()
+    {
+        Client = new SessionClient(Cluster.Client);
+        Directory.CreateDirectory(Folder);
+        await EnrollAsync(Folder);
+        await StartAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        // A worker that leaves properly gets no runs of later tests.
+        if (Process is { HasExited: false })
+        {
+            RunningInstallation.Signal(Process, "TERM");
+            await Process.WaitForExitAsync().WaitAsync(Timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        foreach (var process in _started)
+        {
+            process.Kill();
+            process.Dispose();
+        }
+
+        Client.Dispose();
+        Directory.Delete(Folder, recursive: true);
+        Directory.Delete(Path.Combine(Cluster.Data.Root, Name), recursive: true);
+        GC.SuppressFinalize(this);
+    }
+
+    internal async Task EnrollAsync(string folder)
+    {
+        var (code, output) = await TypedClient.Run(Cluster.Data, folder, "worker", "enroll", Name, "--out", folder, "--tenant", "demo");
+        code.ShouldBe(0, output);
+    }
+
+    internal async Task StartAsync()
+    {
+        Process = Launch(Folder, "data");
+        await WaitForAsync(worker => worker["transport"] is not null && worker["state"]!.ToString() == "idle");
+    }
+
+    internal Process Launch(string keys, string dataFolder)
+    {
+        string[] apiHosts = ["api-2", DataDirectory.DefaultHost];
+        string[] connection = IsGrainClient
+            ? ["--gateway", Gateways]
+            : ["--api", string.Join(',', apiHosts.Select(host => DevFile.Read(Cluster.Data.DevFileOf(host))!.Agent))];
+        var program = Path.Combine(RunningCluster.Programs, "WorkerAgent", RunningCluster.Configuration, "Cavra.Actors.WorkerAgent.dll");
+        var start = new ProcessStartInfo("dotnet",
+        [
+            program, "--name", Name, "--transport", transport, .. connection, "--capabilities", "shell," + Name, "--host-access", "read",
+            "--cert", Path.Combine(keys, "worker.crt"), "--key", Path.Combine(keys, "worker.key"), "--ca", Path.Combine(keys, "ca.crt"),
+            "--data", Path.Combine(Cluster.Data.Root, Name, dataFolder), "--log", Path.Combine(Cluster.Data.Logs, Name + ".log"),
+        ])
+        {
+            WorkingDirectory = keys,
+            UseShellExecute = false,
+            RedirectStandardError = true,
+        };
+        foreach (var name in start.Environment.Keys.Where(key => key.StartsWith("CAVRA_", StringComparison.Ordinal)).ToList())
+            start.Environment.Remove(name);
+        start.Environment["CAVRA_SANDBOX__NETWORK_ALLOW"] = "127.0.0.0/8";
+        start.Environment["CAVRA_LOG_STDOUT"] = "off";
+        _started.Add(Process.Start(start)!);
+        return _started[^1];
+    }
+
+    internal async Task<JsonNode> WaitForAsync(Func<JsonNode, bool> condition)
+    {
+        var clock = Stopwatch.StartNew();
+        using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        while (true)
+        {
+            var worker = await Client.Worker(Name);
+            if (worker["worker_id"] is not null && condition(worker)) return worker;
+            if (Process.HasExited) Assert.Fail($"The worker exited with {Process.ExitCode}: {await Process.StandardError.ReadToEndAsync()}");
+            if (clock.Elapsed > Timeout) Assert.Fail($"{worker}\n{Cluster.Log(Name)}");
+            await poll.WaitForNextTickAsync();
+        }
+    }
+
+    /// <summary>Stores a runbook that only this worker can run, and starts it.</summary>
+    internal async Task<long> StartRunAsync(string topic, string yaml, JsonObject? inputs = null)
+    {
+        var id = $"rb-{Name}-{topic}";
+        await Client.Put(id, $$"""
+            runbook_id: {{id}}
+            title: Transport conformance
+            owner: sre
+            environments: [dev]
+            worker_requirements: {capabilities: [{{Name}}], network_segment: any}
+            {{yaml}}
+            """);
+        return await Client.Start($"{transport}-{topic}".ToUpperInvariant(), id, "dev-flex", inputs);
+    }
+
+    /// <summary>Follows a run to its successful end and returns its events.</summary>
+    internal async Task<List<JsonNode>> CompleteAsync(long run)
+    {
+        var events = await Client.FollowToEnd(run);
+        events[^1]["event"]!.ToString().ShouldBe("session.completed", string.Join('\n', events.TakeLast(5).Select(e => e.ToJsonString())));
+        return events;
+    }
+
+    internal static string ReadOutput(IEnumerable<JsonNode> events) =>
+        string.Concat(events.Where(e => e["event"]!.ToString() == "execution.step.output").Select(e => e["payload"]!["data"]!.ToString()));
+}
+
+public sealed class WebSocketWorker(ClusterOfProcesses processes) : TransportWorker(processes, "websocket");
+
+public sealed class GrainClientWorker(ClusterOfProcesses processes) : TransportWorker(processes, "orleans");
