@@ -51,6 +51,26 @@ public sealed class ChartTests : IDisposable
     }
 
     [HelmFact]
+    public async Task OrleansTransport_ConnectsWorkersToTheGatewayPortOnly()
+    {
+        const string values = "{worker: {transport: orleans}, secrets: {agents: own-agents}, settings: {CAVRA_CLUSTER__ID: blue}}";
+        var objects = (await _helm.Render(values)).ToDictionary(Id);
+
+        KubernetesFieldTests.Check(objects.Values).ShouldBeGreaterThan(10);
+        var silo = objects["StatefulSet cavra-silo"].Get("spec/template/spec")!;
+        var variables = silo.Each("containers/0/env").Select(e => e.Text("name")!).ToList();
+        variables.ShouldContain("CAVRA_CLUSTER__ACCEPT_WORKERS");
+        variables.ShouldBeSubsetOf(DeployFiles.KnownVariables);
+        silo.Each("volumes").Select(v => v.Text("secret/secretName")).ShouldContain("own-agents");
+        var worker = objects["StatefulSet cavra-worker"].Get("spec/template/spec/containers/0")!;
+        string.Join(' ', worker.Each("args")).ShouldEndWith("--transport orleans --gateway cavra-silo:30000");
+        worker.Each("env").Single(e => e.Text("name") == "CAVRA_CLUSTER__ID").Text("value").ShouldBe("blue");
+        objects["Certificate cavra-agent-port"].Each("spec/dnsNames").Select(n => n.ToString()).ShouldContain("cavra-silo");
+        objects["NetworkPolicy cavra-silo"].Each("spec/ingress").Last().Each("ports").Select(p => p.Text("port")).ShouldBe(["30000"]);
+        objects["NetworkPolicy cavra-worker"].Each("spec/egress").Last().Each("ports").Select(p => p.Text("port")).ShouldBe(["30000"]);
+    }
+
+    [HelmFact]
     public async Task EverythingSaid_KubernetesKnowsEachField_AndHostsEachVariable()
     {
         var objects = (await _helm.Render(Everything)).ToDictionary(Id);
@@ -93,7 +113,7 @@ public sealed class ChartTests : IDisposable
         var examples = guide.Split("```yaml\n").Skip(1).Select(e => e.Split("```")[0]).Where(e => !e.Contains("apiVersion:", StringComparison.Ordinal))
             .ToList();
 
-        examples.Count.ShouldBe(2);
+        examples.Count.ShouldBe(3);
         foreach (var example in examples) KubernetesFieldTests.Check(await _helm.Render(example)).ShouldBeGreaterThan(15);
     }
 

@@ -53,6 +53,8 @@ worker:
   replicas: 2
   # The tenant that they serve.
   tenant: demo
+  # orleans connects them to the silos as grain clients. Only for trusted workers: one that is compromised could approve steps.
+  transport: websocket
   resources:
     requests: { cpu: 500m, memory: 512Mi }
     limits: { memory: 4Gi }

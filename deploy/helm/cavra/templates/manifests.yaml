@@ -16,6 +16,9 @@
   (or $values.certificates.create (not (hasPrefix "cert-manager.io/" $object.apiVersion))) }}
 {{- if $isWanted }}
 {{- $_ := set $object.metadata "labels" (merge (include "cavra.labels" $root | fromYaml) ($object.metadata.labels | default dict)) }}
+{{- if eq ($values.worker.transport | default "websocket") "orleans" }}
+{{- include "cavra.grainClients" (dict "root" $root "object" $object "id" $id) }}
+{{- end }}
 {{- if eq $id "StatefulSet/cavra-silo" }}
 {{- include "cavra.workload" (dict "root" $root "object" $object "values" $values.silo "image" ($values.images.silo | default $values.images.host)) }}
 {{- else if eq $id "Deployment/cavra-api" }}
