@@ -52,6 +52,8 @@ internal static class Runtime
     {
         var cluster = settings.Cluster;
         if (settings.TracesGrainCalls) silo.AddActivityPropagation();
+        // Register after Orleans' providers: the last one to set a property wins.
+        silo.Services.AddSingleton<Orleans.Metadata.IGrainPropertiesProvider, ReleasedGrainNames>();
         if (cluster.IsShared)
         {
             silo.Configure<ClusterOptions>(o => (o.ClusterId, o.ServiceId) = (cluster.Id, cluster.Id));
