@@ -118,7 +118,10 @@ public interface IAgentWorker : IGrainWithStringKey
 }
 
 /// <summary>The way down to a worker: held by the host that has its socket, or by the engine inside the host.</summary>
-[Alias("Cavra.Actors.Workers.IAgentChannel")]
+/// <remarks>
+/// Released without an alias, so its wire name includes its namespace and assembly. Do not move it or add an alias: servers of the last release would
+/// reject every call.
+/// </remarks>
 public interface IAgentChannel : IGrainObserver
 {
     /// <summary>Queues a frame for the wire; never blocks. A full queue closes the channel.</summary>

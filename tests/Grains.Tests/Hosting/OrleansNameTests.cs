@@ -29,8 +29,9 @@ public class OrleansNameTests
     }
 
     [Fact]
-    public void GrainInterfaces_AllDeclareAnAlias() =>
+    public void GrainInterfaces_DeclareAnAliasUnlessReleasedWithoutOne() =>
         typeof(IExecutionSession).Assembly.GetTypes()
             .Where(type => type.IsInterface && type.IsAssignableTo(typeof(IAddressable)) && !type.GetCustomAttributes<AliasAttribute>().Any())
-            .ShouldBeEmpty();
+            .Select(type => $"{type.FullName}, {type.Assembly.GetName().Name}")
+            .ShouldBe(["Cavra.Actors.Workers.IAgentChannel, Cavra.Actors.Grains.Abstractions"]);
 }
