@@ -105,7 +105,7 @@ public static class CavraSilo
         services.AddDirectory(s => s.Hosts);
         services.AddSingleton<HostEditor>();
         services.AddSingleton(s => s.GetRequiredService<SiloStorage>().Secrets.Evidence);
-        services.AddSingleton(s => s.GetRequiredService<EvidenceKeys>().Signing);
+        services.AddSingleton<IEvidenceSigner, LocalEvidenceSigner>();
         services.AddHosted<ICheckpoints, Checkpoints>();
         services.AddGrains(settings);
         services.AddSingleton(new PublicAddress(settings.Notifications.PublicUrl));

@@ -26,7 +26,7 @@ internal sealed class Given : IDisposable
         Key = EvidenceKey.Create();
         Data.Create();
         PrivateFile.Write(Data.EvidencePublicKeys, Key.PublicKey.Pem);
-        Anchors = AnchorFile.Open(Data, Key);
+        Anchors = AnchorFile.Open(Data);
     }
 
     public DataDirectory Data { get; }
@@ -100,6 +100,9 @@ internal sealed class Given : IDisposable
 
     public static AnchoredHead Head(ImmutableArray<StoredEvent> events) => new(events[^1].SessionId, events[^1].EventId, events[^1].Hash);
 
+    public Task<ImmutableArray<AnchorLine>> AnchorAsync(IReadOnlyList<ImmutableArray<AnchoredHead>> batches, DateTimeOffset at) =>
+        Anchors.AppendAsync(Key, batches, at, CancellationToken.None);
+
     /// <summary>A bundle of some events, its head anchored now.</summary>
     public async Task<byte[]> Bundle(
         ImmutableArray<StoredEvent>? history = null,
@@ -109,7 +112,7 @@ internal sealed class Given : IDisposable
     )
     {
         var events = history ?? History();
-        var anchor = anchored ?? Anchors.Append([[Head(events)]], T0.AddMinutes(1))[0];
+        var anchor = anchored ?? (await AnchorAsync([[Head(events)]], T0.AddMinutes(1)))[0];
         using var to = new MemoryStream();
         await using (var bundle = await SignedZip.Begin(to, T0, default))
         {
@@ -188,7 +191,7 @@ internal sealed class Given : IDisposable
     public void Reopen()
     {
         Anchors.Dispose();
-        Anchors = AnchorFile.Open(Data, Key);
+        Anchors = AnchorFile.Open(Data);
     }
 
     public static byte[] Utf8(string text) => Encoding.UTF8.GetBytes(text);

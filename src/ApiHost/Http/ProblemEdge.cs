@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Cavra.Actors.ApiHost.Endpoints.Changes;
 using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.Application.Operations;
+using Cavra.Actors.Evidence.Signing;
 
 namespace Cavra.Actors.ApiHost.Http;
 
@@ -43,6 +44,11 @@ internal sealed partial class ProblemEdge(RequestDelegate next, ProcessMetrics m
         catch (BadHttpRequestException e)
         {
             await Answer(context, Problems.CodeOf(e.StatusCode), e.Message);
+        }
+        catch (EvidenceSigningException e)
+        {
+            Unavailable(context.Request.Method, context.Request.Path, e.GetType().Name, e.Message);
+            await Answer(context, "unavailable", e.Message);
         }
         catch (Exception e) when (Outage.Is(e))
         {

@@ -14,7 +14,7 @@ namespace Cavra.Actors.Application.Evidence;
 public sealed record ChainView(bool Intact, long Events, string Head, ChainBreak? Break, string? Archive = null);
 
 /// <summary>Verifies the hash chain of a run's stored events.</summary>
-public sealed class ChainVerifier(ISessionReader sessions, IRetentionStore retention, EvidenceKeys keys)
+public sealed class ChainVerifier(ISessionReader sessions, IRetentionStore retention, EvidenceKeys keys, IEvidenceSigner signer)
 {
     private const int PageEvents = 1000;
 
@@ -23,7 +23,7 @@ public sealed class ChainVerifier(ISessionReader sessions, IRetentionStore reten
     {
         var (tenant, session, upTo) = (head.Session.TenantId, head.Session.SessionId, head.Session.LastEventSeq);
         var archive = await retention.Find(tenant, session, cancellationToken);
-        if (archive is not null && !(Tombstone.IsGood(archive, keys) && archive.Head.AsSpan().SequenceEqual(head.Hash.AsSpan())))
+        if (archive is not null && !(await IsSignedAsync(archive, cancellationToken) && archive.Head.AsSpan().SequenceEqual(head.Hash.AsSpan())))
             return View(new(upTo, "the line that retention left is not what this installation signed, or does not end where the session does"), 0);
         if (archive is { Stage: RetentionStage.RemovingEvents or RetentionStage.EventsRemoved }) return View(null, upTo);
         var walk = new ChainWalk(tenant, session, archive is not null);
@@ -41,5 +41,13 @@ public sealed class ChainVerifier(ISessionReader sessions, IRetentionStore reten
 
         ChainView View(ChainBreak? found, long events) =>
             new(found is null, events, Convert.ToHexStringLower(head.Hash.AsSpan()), found, archive?.Location);
+    }
+
+    private async Task<bool> IsSignedAsync(SessionArchive archive, CancellationToken cancellationToken)
+    {
+        if (Tombstone.IsGood(archive, keys)) return true;
+        // Another server may have signed it with a key version that this server has not seen yet.
+        await signer.ReloadPublicKeysAsync(cancellationToken);
+        return Tombstone.IsGood(archive, keys);
     }
 }

@@ -23,7 +23,7 @@ public sealed class EvidenceReportBuilder(
     IEvidenceReader evidence,
     ChainVerifier chains,
     EvidenceExporter exporter,
-    EvidenceKey key,
+    IEvidenceSigner signer,
     AccountLimits accounts,
     IBreakGlassReader breakGlasses,
     IPolicyProposals policies)
@@ -78,6 +78,8 @@ public sealed class EvidenceReportBuilder(
         Func<ArchiveManifest, ArchiveManifest> extendManifest,
         CancellationToken cancellationToken)
     {
+        // Before the first byte, so that the caller can still report why signing is unavailable.
+        var key = await signer.GetCurrentKeyAsync(cancellationToken);
         await using var archive = await SignedZip.Begin(target, now, cancellationToken, isOfBundles: true);
         var runs = await AddMembersAsync(author, archive, filter with { Limit = PageSize }, cancellationToken);
         var manifest = new ArchiveManifest
@@ -86,7 +88,7 @@ public sealed class EvidenceReportBuilder(
             TenantId = author.Actor.Tenant.Value,
             CreatedAt = now,
             CreatedBy = author.Actor.Subject,
-            Kid = key.KeyId,
+            Kid = key.PublicKey.KeyId,
             Since = filter.Since!.Value,
             Until = filter.Until!.Value,
             Environment = filter.Environment is { } environment ? WireNames<TargetEnvironment>.Name(environment) : null,

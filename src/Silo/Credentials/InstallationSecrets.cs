@@ -60,6 +60,25 @@ public sealed partial class InstallationSecrets : IDisposable
         var known = Evidence.All.Length;
         foreach (var stored in await StoredEvidenceKeys.Read(Values, cancellationToken)) Evidence.Add(stored);
         if (Evidence.All.Length > known) StoredEvidenceKeys.Publish(Evidence, _data);
+        await ReloadTransitKeysAsync(cancellationToken);
+    }
+
+    /// <summary>Loads the public keys of the transit key versions that other servers have started to sign with.</summary>
+    internal async Task ReloadTransitKeysAsync(CancellationToken cancellationToken)
+    {
+        if (await StoredTransitKeys.LoadAsync(Values, Evidence, cancellationToken)) StoredEvidenceKeys.Publish(Evidence, _data);
+    }
+
+    /// <summary>Stores and publishes the public key of a transit key version. Call this before the version signs anything.</summary>
+    /// <returns>The key, which <see cref="Evidence"/> owns.</returns>
+    /// <exception cref="SealedValueException">This server lacks the installation key.</exception>
+    internal async Task<EvidencePublicKey> UseTransitKeyAsync(string pem, int version)
+    {
+        using var offered = EvidencePublicKey.FromPem(pem);
+        if (Evidence.FindTransitKey(offered.KeyId) is null) await StoredTransitKeys.SaveAsync(Values, offered, version);
+        var key = Evidence.AddTransitKey(pem);
+        if (Evidence.MarkAsSigning(key)) StoredEvidenceKeys.Publish(Evidence, _data);
+        return key;
     }
 
     /// <inheritdoc/>

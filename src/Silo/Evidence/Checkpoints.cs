@@ -20,7 +20,7 @@ internal sealed partial class Checkpoints(
     SiloSettings settings,
     SiloPlace place,
     SiloStorage storage,
-    EvidenceKey key,
+    IEvidenceSigner signer,
     TimeProvider time,
     ILogger<Checkpoints> log
 ) : BackgroundService, ICheckpoints
@@ -34,6 +34,7 @@ internal sealed partial class Checkpoints(
     private readonly Channel<Asked> _asked = Channel.CreateUnbounded<Asked>(new() { SingleReader = true });
     private readonly DataDirectory _data = new(place.DataDirectory);
     private AnchorFile? _file;
+    private bool _isSigningDown;
 
     /// <summary>A session's head has moved; the highest is kept.</summary>
     public void Note(AnchoredHead head) =>
@@ -59,7 +60,7 @@ internal sealed partial class Checkpoints(
     public override Task StartAsync(CancellationToken cancellationToken)
     {
         // A file that cannot be opened stops the start: a host that cannot anchor must not run.
-        _file = AnchorFile.Open(_data, key);
+        _file = AnchorFile.Open(_data);
         return base.StartAsync(cancellationToken);
     }
 
@@ -68,7 +69,8 @@ internal sealed partial class Checkpoints(
     {
         _asked.Writer.TryComplete();
         await base.StopAsync(cancellationToken);
-        Write([]);
+        // The file has one writer. If the loop is still running, the next start anchors the remaining heads.
+        if (ExecuteTask is null or { IsCompleted: true }) await WriteAsync([], includeChanged: true, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -82,6 +84,7 @@ internal sealed partial class Checkpoints(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         await TakeUp(stoppingToken);
+        await CheckKeyAsync(stoppingToken);
         using var tick = new PeriodicTimer(settings.Checkpoint, time);
         var ticked = tick.WaitForNextTickAsync(stoppingToken).AsTask();
         var asked = _asked.Reader.WaitToReadAsync(stoppingToken).AsTask();
@@ -90,7 +93,7 @@ internal sealed partial class Checkpoints(
             if (await Task.WhenAny(ticked, asked) == ticked)
             {
                 if (!await ticked) return;
-                Write([]);
+                await WriteAsync([], includeChanged: true, stoppingToken);
                 ticked = tick.WaitForNextTickAsync(stoppingToken).AsTask();
             }
             else
@@ -98,7 +101,8 @@ internal sealed partial class Checkpoints(
                 if (!await asked) return;
                 List<Asked> now = [];
                 while (now.Count < PageSize && _asked.Reader.TryRead(out var next)) now.Add(next);
-                Write(now, changed: false);
+                // A restart looks for unanchored heads only after the last line, so no line may overtake the heads that Vault failed to sign.
+                await WriteAsync(now, includeChanged: _isSigningDown, stoppingToken);
                 asked = _asked.Reader.WaitToReadAsync(stoppingToken).AsTask();
             }
         }
@@ -125,10 +129,23 @@ internal sealed partial class Checkpoints(
         }
     }
 
-    private void Write(IReadOnlyList<Asked> asked, bool changed = true)
+    // Publishes the current public key at startup, and reports a wrong Vault setting before the first run needs the key.
+    private async Task CheckKeyAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await signer.GetCurrentKeyAsync(cancellationToken);
+        }
+        catch (EvidenceSigningException e)
+        {
+            ReportSigningProblem(e.Message);
+        }
+    }
+
+    private async Task WriteAsync(List<Asked> asked, bool includeChanged, CancellationToken cancellationToken)
     {
         List<AnchoredHead> heads = [];
-        if (changed)
+        if (includeChanged)
         {
             foreach (var session in _changed.Keys)
                 if (_changed.TryRemove(session, out var head)) heads.Add(head);
@@ -137,13 +154,26 @@ internal sealed partial class Checkpoints(
         if (asked.Count == 0 && heads.Count == 0) return;
         try
         {
-            _file ??= AnchorFile.Open(_data, key);
-            var lines = _file.Append(
+            _file ??= AnchorFile.Open(_data);
+            var lines = await _file.AppendAsync(
+                await signer.GetCurrentKeyAsync(cancellationToken),
                 [.. asked.Select(a => ImmutableArray.Create(a.Head)), .. heads.Chunk(AnchorLine.HeadLimit).Select(ImmutableArray.Create)],
-                time.GetUtcNow()
+                time.GetUtcNow(),
+                cancellationToken
             );
+            if (_isSigningDown) LogSigningResumed(heads.Count);
+            _isSigningDown = false;
             for (var at = 0; at < asked.Count; at++)
                 asked[at].Answer.TrySetResult(lines[at]);
+        }
+        catch (EvidenceSigningException e)
+        {
+            ReportSigningProblem(e.Message);
+            Postpone(heads, asked, e);
+        }
+        catch (OperationCanceledException e) when (cancellationToken.IsCancellationRequested)
+        {
+            Postpone(heads, asked, new EvidenceSigningException("Evidence cannot be signed: the server is stopping.", e));
         }
         catch (Exception e) when (e is IOException or InvalidDataException)
         {
@@ -151,12 +181,29 @@ internal sealed partial class Checkpoints(
             LogNotWritten(e, heads.Count);
             _file?.Dispose();
             _file = null;
-            foreach (var head in heads) Note(head);
-            foreach (var one in asked) one.Answer.TrySetException(e as IOException ?? new IOException(e.Message, e));
+            Postpone(heads, asked, e as IOException ?? new IOException(e.Message, e));
         }
     }
 
+    private void Postpone(List<AnchoredHead> heads, List<Asked> asked, IOException error)
+    {
+        foreach (var head in heads) Note(head);
+        foreach (var one in asked) one.Answer.TrySetException(error);
+    }
+
+    private void ReportSigningProblem(string problem)
+    {
+        if (!_isSigningDown) LogNotSigned(problem);
+        _isSigningDown = true;
+    }
+
     private sealed record Asked(AnchoredHead Head, TaskCompletionSource<AnchorLine> Answer);
+
+    [LoggerMessage(9500, LogLevel.Error, "Checkpoints are postponed until signing works again. {Problem}")]
+    private partial void LogNotSigned(string problem);
+
+    [LoggerMessage(9501, LogLevel.Information, "Evidence signing works again. Anchored {Runs} postponed runs.")]
+    private partial void LogSigningResumed(int runs);
 
     [LoggerMessage(2211, LogLevel.Error, "the anchor file cannot be written; {Heads} heads wait for the next checkpoint")]
     private partial void LogNotWritten(Exception error, int heads);

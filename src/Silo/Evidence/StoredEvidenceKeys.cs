@@ -9,6 +9,9 @@ namespace Cavra.Actors.Silo.Evidence;
 /// <summary>The keys that sign evidence, sealed in the database for all hosts. The first one signs.</summary>
 internal static class StoredEvidenceKeys
 {
+    // An older list must not replace a newer one.
+    private static readonly Lock PublishGate = new();
+
     /// <summary>Reads them; makes one when there is none, and adds the one that an earlier release kept in the data directory.</summary>
     /// <exception cref="SealedValueException">This host lacks the key that opens them.</exception>
     public static async Task<EvidenceKeys> Open(SealedValues values, SiloSettings settings, DataDirectory data, CancellationToken cancellationToken)
@@ -16,6 +19,7 @@ internal static class StoredEvidenceKeys
         var keys = settings.EvidenceKey is { } given
             ? await WithGiven(EvidenceKey.Read(given), values, cancellationToken)
             : await Stored(values, data, cancellationToken);
+        await StoredTransitKeys.LoadAsync(values, keys, cancellationToken);
         Publish(keys, data);
         return keys;
     }
@@ -24,7 +28,7 @@ internal static class StoredEvidenceKeys
     public static void Publish(EvidenceKeys keys, DataDirectory data)
     {
         data.Create();
-        PrivateFile.Write(data.EvidencePublicKeys, string.Concat(keys.All.Select(k => k.PublicKey.Pem)));
+        lock (PublishGate) PrivateFile.Write(data.EvidencePublicKeys, string.Concat(keys.PublicKeys.Select(k => k.Pem)));
     }
 
     /// <summary>The stored ones, the first one first.</summary>

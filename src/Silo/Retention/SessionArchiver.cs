@@ -17,7 +17,8 @@ internal sealed partial class SessionArchiver(
     IEvidenceReader evidence,
     EvidenceBundle writer,
     ICheckpoints checkpoints,
-    EvidenceKey key,
+    IEvidenceSigner signer,
+    EvidenceKeys keys,
     TimeProvider time,
     ILogger<SessionArchiver> log
 )
@@ -51,11 +52,13 @@ internal sealed partial class SessionArchiver(
             Head = head.Hash,
             Tombstone = "",
         };
+        // Sign before storing: if Vault is unavailable, the archive receives no bundle that would have to be removed again.
+        var tombstone = await Tombstone.SignAsync(archived, await signer.GetCurrentKeyAsync(cancellationToken), cancellationToken);
         if (!await store.BeginArchive(location, at)) return false;
         await archive.Save(location, bundle, sha256, cancellationToken);
         // Not recorded now, but perhaps by a first try whose answer was lost.
         if (
-            await store.Save(archived with { Tombstone = Tombstone.Sign(archived, key) })
+            await store.Save(archived with { Tombstone = tombstone })
             || (await store.Find(tenant, session.SessionId, cancellationToken))?.Location == location
         )
         {
@@ -85,7 +88,7 @@ internal sealed partial class SessionArchiver(
         var anchor = await checkpoints.Checkpoint(new(head.Session.SessionId, head.Session.LastEventSeq, head.Hash), cancellationToken);
         await writer.Write(file, head, anchor, Name, cancellationToken);
         file.Position = 0;
-        var check = BundleVerifier.Verify(file, [key.PublicKey], []);
+        var check = BundleVerifier.Verify(file, keys.PublicKeys, []);
         if (check.Verdict != Verdict.Intact)
             throw new IOException($"the evidence of session {head.Session.SessionId} does not hold: {string.Join("; ", check.Findings.Take(3))}");
         file.Position = 0;

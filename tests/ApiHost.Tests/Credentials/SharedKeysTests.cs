@@ -31,7 +31,7 @@ public sealed class SharedKeysTests : IDisposable
         using var other = EvidenceKey.Load(second.Data)!;
         foreach (var host in new[] { first, second })
         {
-            host.Api.Services.GetRequiredService<EvidenceKey>().KeyId.ShouldBe(own.KeyId);
+            host.Api.Services.GetRequiredService<EvidenceKeys>().Signing.KeyId.ShouldBe(own.KeyId);
             var listed = (await new Tenant(host, "demo").Viewer.Get("/api/v1/keys"))["keys"].EnumerateArray();
             listed.Select(k => k.GetProperty("kid").GetString()).ShouldBe([own.KeyId, other.KeyId]);
             foreach (var format in StoredFormats.WithKeyFiles)

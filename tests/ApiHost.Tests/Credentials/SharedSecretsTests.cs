@@ -80,10 +80,10 @@ public sealed class SharedSecretsTests : IDisposable
         (changed["sealed"].GetInt32(), changed["left"].GetInt32()).ShouldBe((3, 0), "the credential, the worker CA and the evidence key");
         (await host.Read("SELECT string_agg(DISTINCT key_id, ',') FROM sealed_values")).ShouldBe(changed["key_id"].GetString());
         (await admin.Post("/api/v1/admin/rekey", new { }))["sealed"].GetInt32().ShouldBe(0);
-        var signs = host.Api.Services.GetRequiredService<EvidenceKey>().KeyId;
+        var signs = host.Api.Services.GetRequiredService<EvidenceKeys>().Signing.KeyId;
         await host.Api.DisposeAsync();
         await using var later = await TestHost.Start(new() { ["SECRETS:KEY_FILE"] = Path.Combine(_folder, "two") }, _ => host.Database);
-        later.Api.Services.GetRequiredService<EvidenceKey>().KeyId.ShouldBe(signs);
+        later.Api.Services.GetRequiredService<EvidenceKeys>().Signing.KeyId.ShouldBe(signs);
     }
 
     private static Dictionary<string, string?> Cluster(string? key) => new() { ["CLUSTER:MEMBERSHIP"] = "postgres", ["SECRETS:KEY_FILE"] = key };

@@ -11,12 +11,12 @@ public sealed class AnchorFileTests : IDisposable
     public void Dispose() => _given.Dispose();
 
     [Fact]
-    public void Lines_NameTheOneBefore_AlsoAfterARestart()
+    public async Task Lines_NameTheOneBefore_AlsoAfterARestart()
     {
-        var first = _given.Anchors.Append([[], []], Given.T0);
+        var first = await _given.AnchorAsync([[], []], Given.T0);
         _given.Reopen();
         _given.Anchors.Last.ShouldBe(Given.T0);
-        var third = _given.Anchors.Append([[]], Given.T0)[0];
+        var third = (await _given.AnchorAsync([[]], Given.T0))[0];
         var lines = _given.AnchorLines();
         lines.ShouldBe([first[0].Text, first[1].Text, third.Text]);
         first[0].Previous.ShouldBe(AnchorLine.Genesis);
@@ -45,19 +45,19 @@ public sealed class AnchorFileTests : IDisposable
     }
 
     [Fact]
-    public void SecondProcess_WritesAFileOfItsOwn()
+    public async Task SecondProcess_WritesAFileOfItsOwn()
     {
-        using var second = AnchorFile.Open(_given.Data, _given.Key);
+        using var second = AnchorFile.Open(_given.Data);
         Path.GetFileName(second.FilePath).ShouldBe("anchor-2.log");
-        second.Append([[]], Given.T0)[0].Previous.ShouldBe(AnchorLine.Genesis);
+        (await second.AppendAsync(_given.Key, [[]], Given.T0, CancellationToken.None))[0].Previous.ShouldBe(AnchorLine.Genesis);
         AnchorFile.All(_given.Data).Select(Path.GetFileName).ShouldBe(["anchor.log", "anchor-2.log"]);
     }
 
     [Fact]
     public async Task LineTornByACrash_IsKeptAndPassedOver()
     {
-        _given.Anchors.Append([[]], Given.T0);
-        var whole = _given.Anchors.Append([[]], Given.T0)[0];
+        await _given.AnchorAsync([[]], Given.T0);
+        var whole = (await _given.AnchorAsync([[]], Given.T0))[0];
         _given.Anchors.Dispose();
         File.AppendAllText(_given.AnchorPath, whole.Text[..40]);
         _given.Reopen();
@@ -74,14 +74,14 @@ public sealed class AnchorFileTests : IDisposable
     {
         _given.Anchors.Dispose();
         File.WriteAllText(_given.AnchorPath, new string('x', AnchorLine.LengthLimit + 1));
-        Should.Throw<InvalidDataException>(() => AnchorFile.Open(_given.Data, _given.Key)).Message.ShouldContain("anchor.log");
+        Should.Throw<InvalidDataException>(() => AnchorFile.Open(_given.Data)).Message.ShouldContain("anchor.log");
     }
 
     [Fact]
     public async Task TailCutInTheDatabase_BeforeTheBundleWasMade_IsFound()
     {
         var whole = Given.History();
-        _given.Anchors.Append([[Given.Head(whole)]], Given.T0);
+        await _given.AnchorAsync([[Given.Head(whole)]], Given.T0);
 
         // Who owns the database removes the last events and sets the head back; the host signs what it finds.
         var bundle = await _given.Bundle(whole[..9]);
@@ -92,7 +92,7 @@ public sealed class AnchorFileTests : IDisposable
     [Fact]
     public async Task HistoryRewrittenInTheDatabase_BeforeTheBundleWasMade_IsFound()
     {
-        _given.Anchors.Append([[Given.Head(Given.History(6))]], Given.T0);
+        await _given.AnchorAsync([[Given.Head(Given.History(6))]], Given.T0);
         ShouldFind(await _given.Bundle(Given.History(words: "other")), "history was rewritten: event 6");
     }
 
@@ -100,7 +100,7 @@ public sealed class AnchorFileTests : IDisposable
     public async Task SessionThatWentOnAfterTheBundle_IsIntact()
     {
         var bundle = await _given.Bundle(Given.History()[..9]);
-        _given.Anchors.Append([[Given.Head(Given.History())]], Given.T0.AddHours(1));
+        await _given.AnchorAsync([[Given.Head(Given.History())]], Given.T0.AddHours(1));
         _given.Verify(bundle, _given.AnchorPath).Verdict.ShouldBe(Verdict.Intact);
     }
 
@@ -112,7 +112,7 @@ public sealed class AnchorFileTests : IDisposable
     [InlineData(4, "does not follow checkpoint 1")]
     public async Task AnchorFileItselfChanged_IsFound(int change, string expected)
     {
-        for (var n = 0; n < 3; n++) _given.Anchors.Append([[new(new(99), n + 1, Given.History()[n].Hash)]], Given.T0);
+        for (var n = 0; n < 3; n++) await _given.AnchorAsync([[new(new(99), n + 1, Given.History()[n].Hash)]], Given.T0);
         var bundle = await _given.Bundle();
         _given.Verify(bundle, _given.AnchorPath).Verdict.ShouldBe(Verdict.Intact);
         var lines = _given.AnchorLines();

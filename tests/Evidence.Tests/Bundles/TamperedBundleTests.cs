@@ -230,7 +230,7 @@ public sealed class TamperedBundleTests : IDisposable
     public async Task HeadThatWasNeverAnchored_IsFound()
     {
         // Signed by the right key, with the checkpoint of another head.
-        var anchor = _given.Anchors.Append([[Given.Head(Given.History(words: "other"))]], Given.T0)[0];
+        var anchor = (await _given.AnchorAsync([[Given.Head(Given.History(words: "other"))]], Given.T0))[0];
         ShouldBeTampered(await _given.Bundle(anchored: anchor), MemberNames.Anchor, "is no signed checkpoint");
     }
 

@@ -6,6 +6,7 @@ using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Evidence;
 using Cavra.Actors.Evidence.Anchors;
 using Cavra.Actors.Evidence.Bundles;
+using Cavra.Actors.Evidence.Signing;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
@@ -102,7 +103,7 @@ internal sealed class EvidenceRoutes(
         {
             return await exporter.AnchorAsync(head, context.RequestAborted);
         }
-        catch (IOException)
+        catch (IOException e) when (e is not EvidenceSigningException)
         {
             await ProblemAnswer.Write(context, "unavailable", "The head cannot be anchored: the disk of the data directory is full or broken.");
             return null;

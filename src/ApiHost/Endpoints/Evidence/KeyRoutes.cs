@@ -2,11 +2,12 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Evidence.Signing;
+using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
 
 /// <summary><c>GET /api/v1/keys</c>: the public keys by which evidence is checked.</summary>
-internal sealed class KeyRoutes(EvidenceKeys keys)
+internal sealed class KeyRoutes(EvidenceKeys keys, IEvidenceSigner signer)
 {
     /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) =>
@@ -19,23 +20,33 @@ internal sealed class KeyRoutes(EvidenceKeys keys)
                 new RouteDoc("Public keys of this installation; the first one signs")
                 {
                     AnswerExample =
-                        """{"keys":[{"kid":"NzbLsXh8uDCcd-6MNwXF4W_7noWXFZAfHkxZsRGC9Xs","pem":"-----BEGIN PUBLIC KEY-----\n...\n-----END PUBLIC KEY-----\n","use":"evidence"}]}""",
+                        """{"keys":[{"kid":"NzbLsXh8uDCcd-6MNwXF4W_7noWXFZAfHkxZsRGC9Xs","pem":"-----BEGIN PUBLIC KEY-----\n...\n-----END PUBLIC KEY-----\n","use":"evidence","source":"local"}]}""",
                 }
             );
 
     private async Task List(HttpContext context)
     {
         if (!await new Query(context).IsGood()) return;
+        try
+        {
+            await signer.ReloadPublicKeysAsync(context.RequestAborted);
+        }
+        catch (StoreUnavailableException)
+        {
+            // The keys that this server already knows remain valid.
+        }
+
         await Answer.Json(context, StatusCodes.Status200OK, json =>
         {
             json.WriteStartObject();
             json.WriteStartArray("keys");
-            foreach (var key in keys.All)
+            foreach (var key in keys.PublicKeys)
             {
                 json.WriteStartObject();
                 json.WriteString("kid", key.KeyId);
-                json.WriteString("pem", key.PublicKey.Pem);
+                json.WriteString("pem", key.Pem);
                 json.WriteString("use", "evidence");
+                json.WriteString("source", keys.FindTransitKey(key.KeyId) is null ? "local" : "vault");
                 json.WriteEndObject();
             }
 

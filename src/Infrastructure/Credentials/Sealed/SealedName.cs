@@ -49,6 +49,9 @@ public static class SealedKind
     /// <summary>A key that signs evidence.</summary>
     public const string EvidenceKey = "evidence_key";
 
+    /// <summary>The public key of a Vault transit key version that has signed evidence.</summary>
+    public const string TransitPublicKey = "transit_public_key";
+
     /// <summary>A CA that signs workers' certificates, with its key.</summary>
     public const string WorkerAuthority = "worker_ca";
 

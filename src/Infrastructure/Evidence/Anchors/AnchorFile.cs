@@ -13,15 +13,14 @@ public sealed class AnchorFile : IDisposable
     private const int FileLimit = 64;
     private const int TailBytes = 4 * AnchorLine.LengthLimit;
 
-    private readonly EvidenceKey _key;
     private readonly SafeFileHandle _lock;
     private readonly SafeFileHandle _handle;
     private long _number;
     private string _previous;
 
-    private AnchorFile(string path, EvidenceKey key, SafeFileHandle held, SafeFileHandle handle, AnchorLine? last)
+    private AnchorFile(string path, SafeFileHandle held, SafeFileHandle handle, AnchorLine? last)
     {
-        (FilePath, _key, _lock, _handle) = (path, key, held, handle);
+        (FilePath, _lock, _handle) = (path, held, handle);
         (_number, _previous, Last) = (last?.Number ?? 0, last?.Hash ?? AnchorLine.Genesis, last?.At);
     }
 
@@ -37,7 +36,7 @@ public sealed class AnchorFile : IDisposable
     /// <summary>Opens the data directory's file (the first that no other process holds), ready to go on after its last line.</summary>
     /// <exception cref="IOException">It cannot be opened.</exception>
     /// <exception cref="InvalidDataException">It has content and no whole line at its end: it is not an anchor file.</exception>
-    public static AnchorFile Open(DataDirectory data, EvidenceKey key)
+    public static AnchorFile Open(DataDirectory data)
     {
         for (var number = 1; number <= FileLimit; number++)
         {
@@ -48,7 +47,7 @@ public sealed class AnchorFile : IDisposable
             try
             {
                 handle = AppendOnly.Open(path);
-                return new AnchorFile(path, key, held, handle, LastLine(path, handle));
+                return new AnchorFile(path, held, handle, LastLine(path, handle));
             }
             catch
             {
@@ -63,14 +62,16 @@ public sealed class AnchorFile : IDisposable
 
     /// <summary>Writes one line for each batch of heads, all of them in one go; they are on the disk when it returns.</summary>
     /// <exception cref="IOException">The disk is full or broken. The file has to be opened anew.</exception>
-    public ImmutableArray<AnchorLine> Append(IReadOnlyList<ImmutableArray<AnchoredHead>> batches, DateTimeOffset at)
+    /// <exception cref="EvidenceSigningException">A line was not signed. Nothing was written, and the file can still be used.</exception>
+    public async Task<ImmutableArray<AnchorLine>> AppendAsync(
+        ISigningKey key, IReadOnlyList<ImmutableArray<AnchoredHead>> batches, DateTimeOffset at, CancellationToken cancellationToken)
     {
         var lines = ImmutableArray.CreateBuilder<AnchorLine>(batches.Count);
         var text = new StringBuilder();
         var (number, previous) = (_number, _previous);
         foreach (var heads in batches)
         {
-            var line = AnchorLine.Sign(_key, ++number, at, previous, heads);
+            var line = await AnchorLine.SignAsync(key, ++number, at, previous, heads, cancellationToken);
             previous = line.Hash;
             lines.Add(line);
             text.Append(line.Text).Append('\n');

@@ -49,7 +49,15 @@ public sealed record AnchorLine
     public string Hash => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Text)));
 
     /// <summary>Writes and signs a line.</summary>
-    public static AnchorLine Sign(EvidenceKey key, long number, DateTimeOffset at, string previous, ImmutableArray<AnchoredHead> heads)
+    public static async Task<AnchorLine> SignAsync(
+        ISigningKey key, long number, DateTimeOffset at, string previous, ImmutableArray<AnchoredHead> heads, CancellationToken cancellationToken)
+    {
+        var body = CreateBody(key.PublicKey.KeyId, number, at, previous, heads);
+        var signature = await key.SignAsync(body, cancellationToken);
+        return Parse(Encoding.UTF8.GetString(body.Span) + SignatureMark + Convert.ToBase64String(signature) + "\"}")!;
+    }
+
+    private static ReadOnlyMemory<byte> CreateBody(string keyId, long number, DateTimeOffset at, string previous, ImmutableArray<AnchoredHead> heads)
     {
         if (heads.Length > HeadLimit) throw new ArgumentException($"a line takes at most {HeadLimit} heads", nameof(heads));
         var buffer = new ArrayBufferWriter<byte>(256 + (heads.Length * 100));
@@ -71,12 +79,11 @@ public sealed record AnchorLine
             }
 
             json.WriteEndArray();
-            json.WriteString("kid", key.KeyId);
+            json.WriteString("kid", keyId);
             json.WriteEndObject();
         }
 
-        var body = buffer.WrittenSpan[..^1];
-        return Parse(Encoding.UTF8.GetString(body) + SignatureMark + Convert.ToBase64String(key.Sign(body)) + "\"}")!;
+        return buffer.WrittenMemory[..^1];
     }
 
     /// <summary>Reads a line; null when it is not a whole one. Says nothing of who signed it.</summary>

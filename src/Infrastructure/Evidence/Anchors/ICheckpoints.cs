@@ -10,5 +10,6 @@ public interface ICheckpoints
     /// A checkpoint of one session's head, on the disk when the task ends; in a line of its own, so that it can be shown to the session's tenant.
     /// </summary>
     /// <exception cref="IOException">The anchor file cannot be written.</exception>
+    /// <exception cref="Signing.EvidenceSigningException">Vault did not sign the checkpoint.</exception>
     Task<AnchorLine> Checkpoint(AnchoredHead head, CancellationToken cancellationToken);
 }

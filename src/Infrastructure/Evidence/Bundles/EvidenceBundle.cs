@@ -24,7 +24,7 @@ public sealed class EvidenceBundle(
     ICredentialLedger ledger,
     IRunComments comments,
     IBreakGlassReader glasses,
-    EvidenceKey key,
+    IEvidenceSigner signer,
     ICheckpoints checkpoints,
     TimeProvider time
 )
@@ -37,6 +37,7 @@ public sealed class EvidenceBundle(
         var (tenant, session, upTo) = (head.Session.TenantId, head.Session.SessionId, head.Session.LastEventSeq);
         var view = await sessions.ViewAt(tenant, session, upTo, cancellationToken)
             ?? throw new InvalidOperationException($"session {session} has no event {upTo}");
+        var key = await signer.GetCurrentKeyAsync(cancellationToken);
         var now = time.GetUtcNow();
         await using var bundle = await SignedZip.Begin(to, now, cancellationToken);
         await bundle.Add(MemberNames.Session, await Session(view, cancellationToken), cancellationToken);
@@ -57,7 +58,7 @@ public sealed class EvidenceBundle(
             CreatedBy = createdBy,
             State = WireNames<SessionState>.Name(view.State),
             Ended = head.Session.Ended,
-            Kid = key.KeyId,
+            Kid = key.PublicKey.KeyId,
             Head = new(upTo, Convert.ToHexStringLower(head.Hash.AsSpan())),
             Anchor = new(checkpoints.FileName, anchor.Number),
             Members = [],

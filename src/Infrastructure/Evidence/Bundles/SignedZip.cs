@@ -46,11 +46,12 @@ public sealed class SignedZip : IAsyncDisposable
 
     /// <summary>Signs what was added and ends the file.</summary>
     /// <param name="manifest">Makes the manifest's bytes from its members.</param>
-    public async Task Seal(Func<ImmutableArray<ManifestMember>, byte[]> manifest, EvidenceKey key, CancellationToken cancellationToken)
+    public async Task Seal(Func<ImmutableArray<ManifestMember>, byte[]> manifest, ISigningKey key, CancellationToken cancellationToken)
     {
         var bytes = manifest(_members.ToImmutable());
+        var signature = await key.SignAsync(bytes, cancellationToken);
         await using (var entry = await Entry(MemberNames.Manifest, cancellationToken)) await entry.WriteAsync(bytes, cancellationToken);
-        await using (var entry = await Entry(MemberNames.Signature, cancellationToken)) await entry.WriteAsync(key.Sign(bytes), cancellationToken);
+        await using (var entry = await Entry(MemberNames.Signature, cancellationToken)) await entry.WriteAsync(signature, cancellationToken);
     }
 
     /// <inheritdoc/>

@@ -14,16 +14,16 @@ public static class Tombstone
     private const string SignatureMark = ",\"sig\":\"";
 
     /// <summary>The signed line.</summary>
-    public static string Sign(SessionArchive archive, EvidenceKey key)
+    public static async Task<string> SignAsync(SessionArchive archive, ISigningKey key, CancellationToken cancellationToken)
     {
-        var body = Body(archive, key.KeyId);
-        return Encoding.UTF8.GetString(body) + SignatureMark + Convert.ToBase64String(key.Sign(body)) + "\"}";
+        var body = Body(archive, key.PublicKey.KeyId);
+        return Encoding.UTF8.GetString(body) + SignatureMark + Convert.ToBase64String(await key.SignAsync(body, cancellationToken)) + "\"}";
     }
 
     /// <summary>Whether the line says the same as the archive's row, and this installation signed it.</summary>
-    public static bool IsGood(SessionArchive archive, EvidenceKeys keys) => keys.All.Any(key => IsGood(archive, key));
+    public static bool IsGood(SessionArchive archive, EvidenceKeys keys) => keys.PublicKeys.Any(key => IsGood(archive, key));
 
-    private static bool IsGood(SessionArchive archive, EvidenceKey key)
+    private static bool IsGood(SessionArchive archive, EvidencePublicKey key)
     {
         var body = Body(archive, key.KeyId);
         var expected = Encoding.UTF8.GetString(body) + SignatureMark;
@@ -31,7 +31,7 @@ public static class Tombstone
         if (!line.StartsWith(expected, StringComparison.Ordinal) || !line.EndsWith("\"}", StringComparison.Ordinal)) return false;
         var signature = new byte[line.Length];
         return Convert.TryFromBase64String(line[expected.Length..^2], signature, out var length)
-            && key.PublicKey.Verify(body, signature.AsSpan(0, length));
+            && key.Verify(body, signature.AsSpan(0, length));
     }
 
     private static byte[] Body(SessionArchive archive, string keyId)

@@ -7,7 +7,7 @@ namespace Cavra.Actors.Evidence.Signing;
 /// A key with which an installation signs checkpoints and evidence: EC P-256, made once and never replaced by itself. Its id is the RFC 7638
 /// thumbprint of its public half.
 /// </summary>
-public sealed class EvidenceKey : IDisposable
+public sealed class EvidenceKey : ISigningKey, IDisposable
 {
     /// <summary>Most bytes of an exported key.</summary>
     public const int ExportLimit = 512;
@@ -67,6 +67,9 @@ public sealed class EvidenceKey : IDisposable
     {
         lock (_gate) return _key.SignData(data, HashAlgorithmName.SHA256, DSASignatureFormat.Rfc3279DerSequence);
     }
+
+    /// <inheritdoc/>
+    public ValueTask<byte[]> SignAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken) => new(Sign(data.Span));
 
     /// <summary>
     /// A symmetric key for another purpose, the same at every host of the installation. Nothing about the signing key can be learned from it

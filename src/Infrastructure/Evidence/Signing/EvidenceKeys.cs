@@ -11,17 +11,50 @@ public sealed class EvidenceKeys : IDisposable
     private const int KeyBytes = 32;
     private const int NonceBytes = 12;
     private const int TagBytes = 16;
+    private readonly Lock _transitGate = new();
     private ImmutableArray<EvidenceKey> _all;
+    private ImmutableArray<EvidencePublicKey> _transit = [];
+    private EvidencePublicKey? _signingInVault;
 
     /// <summary>Takes them over.</summary>
     /// <param name="all">The one that signs first.</param>
     public EvidenceKeys(IEnumerable<EvidenceKey> all) => _all = [.. all];
 
-    /// <summary>The one that signs.</summary>
+    /// <summary>The local key that seals. It also signs, unless Vault does: to sign evidence, use <see cref="IEvidenceSigner"/>.</summary>
     public EvidenceKey Signing => _all[0];
 
     /// <summary>All of them, the one that signs first.</summary>
     public ImmutableArray<EvidenceKey> All => _all;
+
+    /// <summary>The public keys of the local keys and of Vault's transit keys, starting with the one that signs.</summary>
+    public ImmutableArray<EvidencePublicKey> PublicKeys =>
+        [.. _all.Select(key => key.PublicKey).Concat(_transit).Prepend(_signingInVault ?? Signing.PublicKey).Distinct()];
+
+    /// <summary>Finds a public key whose private key is in Vault.</summary>
+    public EvidencePublicKey? FindTransitKey(string keyId) => _transit.FirstOrDefault(key => key.KeyId == keyId);
+
+    /// <summary>Trusts a public key whose private key is in Vault.</summary>
+    /// <returns>The key, which this object owns.</returns>
+    /// <exception cref="CryptographicException">It is not an EC P-256 key.</exception>
+    public EvidencePublicKey AddTransitKey(string pem)
+    {
+        var key = EvidencePublicKey.FromPem(pem);
+        lock (_transitGate)
+        {
+            if (FindTransitKey(key.KeyId) is { } known)
+            {
+                key.Dispose();
+                return known;
+            }
+
+            _transit = _transit.Insert(0, key);
+            return key;
+        }
+    }
+
+    /// <summary>Lists a transit key first in <see cref="PublicKeys"/>.</summary>
+    /// <returns>Whether another key was first before.</returns>
+    public bool MarkAsSigning(EvidencePublicKey transitKey) => Interlocked.Exchange(ref _signingInVault, transitKey) != transitKey;
 
     /// <summary>Takes over a key; one that is known already is disposed of.</summary>
     public void Add(EvidenceKey key)
@@ -73,5 +106,6 @@ public sealed class EvidenceKeys : IDisposable
     public void Dispose()
     {
         foreach (var key in _all) key.Dispose();
+        foreach (var key in _transit) key.Dispose();
     }
 }
