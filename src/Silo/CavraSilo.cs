@@ -8,7 +8,6 @@ using Cavra.Actors.Assurance;
 using Cavra.Actors.ChangeRecords;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Evidence.Anchors;
-using Cavra.Actors.Evidence.Signing;
 using Cavra.Actors.Grains.Operations;
 using Cavra.Actors.Grains.Runbooks;
 using Cavra.Actors.OnCall;
@@ -105,7 +104,7 @@ public static class CavraSilo
         services.AddDirectory(s => s.Hosts);
         services.AddSingleton<HostEditor>();
         services.AddSingleton(s => s.GetRequiredService<SiloStorage>().Secrets.Evidence);
-        services.AddSingleton<IEvidenceSigner, LocalEvidenceSigner>();
+        services.AddEvidenceSigner(configuration);
         services.AddHosted<ICheckpoints, Checkpoints>();
         services.AddGrains(settings);
         services.AddSingleton(new PublicAddress(settings.Notifications.PublicUrl));

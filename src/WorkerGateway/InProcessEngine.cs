@@ -87,7 +87,12 @@ internal sealed partial class InProcessEngine(
                 ? user
                 : AgentOptions.Default.StepUserId,
             NetworkAllow = configuration["SANDBOX:NETWORK_ALLOW"] ?? "",
-            PrivatePaths = [.. host.Data.PrivatePaths, .. host.SecretFiles],
+            PrivatePaths =
+            [
+                .. host.Data.PrivatePaths,
+                .. host.SecretFiles,
+                .. VaultOptions.ListSecretFiles(name => configuration["VAULT:" + name], Environment.GetEnvironmentVariable).Select(Path.GetFullPath),
+            ],
             NoopExecutor = host.IsDevelopment && bool.TryParse(configuration["BENCH_NOOP_EXECUTOR"], out var noop) && noop,
         };
 }

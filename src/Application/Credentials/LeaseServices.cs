@@ -11,6 +11,7 @@ public static class LeaseServices
 
     /// <summary>Adds what ends leases that nobody holds any more.</summary>
     public static IServiceCollection AddLeaseKeeper(this IServiceCollection services) => services
+        .AddServerVault()
         .AddSingleton<VaultRevoker>()
         .AddSingleton<LeaseKeeper>()
         .AddHostedService(s => s.GetRequiredService<LeaseKeeper>());

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using Cavra.Actors.Credentials.Sealed;
+using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Silo.Settings;
 using Cavra.Actors.Storage;
@@ -16,7 +17,7 @@ public static class StartupErrors
     /// <param name="settings">The settings, or null if they have not been read yet.</param>
     public static string? Explain(Exception error, ServerSettings? settings) => error switch
     {
-        SettingException or StorageStartException or PolicyDataException => error.Message,
+        SettingException or VaultSettingException or StorageStartException or PolicyDataException => error.Message,
         SealedValueException secret => $"{secret.Message} ({secret.Code})",
         IOException { InnerException: AddressInUseException } or AddressInUseException => ExplainPortInUse(error, settings?.Listeners ?? []),
         IOException { InnerException: SocketException cause } => ExplainBindFailure(cause, settings?.Listeners ?? []),

@@ -1,4 +1,5 @@
 using System.Net;
+using Cavra.Actors.Credentials.Aws;
 using Cavra.Actors.Retention;
 
 namespace Cavra.Actors.Silo.Retention;
@@ -60,13 +61,13 @@ internal sealed class ObjectArchive(ObjectStore store, TimeProvider time) : IEvi
         {
             ["host"] = store.Endpoint.Authority,
             ["x-amz-content-sha256"] = sha256,
-            ["x-amz-date"] = RequestSignature.Time(now),
+            ["x-amz-date"] = RequestSignature.FormatTime(now),
         };
         try
         {
             var secret = (await File.ReadAllTextAsync(store.SecretFile, cancellationToken)).Trim();
-            request.Headers.TryAddWithoutValidation(
-                "Authorization", RequestSignature.Header(store.KeyId, secret, store.Region, method.Method, path, headers, now));
+            var signature = new RequestSignature(store.KeyId, secret, store.Region, "s3");
+            request.Headers.TryAddWithoutValidation("Authorization", signature.CreateHeader(method.Method, path, headers, sha256, now));
             foreach (var (name, value) in headers) request.Headers.TryAddWithoutValidation(name, value);
             return await _client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
         }

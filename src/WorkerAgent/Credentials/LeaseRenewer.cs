@@ -2,6 +2,8 @@ using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Leases;
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Vault;
+using Cavra.Actors.VaultIntegration;
+using Cavra.Actors.VaultIntegration.Logins;
 using Cavra.Actors.WorkerAgent.Channel;
 using Microsoft.Extensions.Logging;
 
@@ -11,8 +13,8 @@ namespace Cavra.Actors.WorkerAgent.Credentials;
 /// The leases of one run, from the grant to their proven end: fetches from Vault, renews while the step runs, revokes and wipes when it is over.
 /// Every change is told to the orchestrator's ledger, ids and times only.
 /// </summary>
-internal sealed partial class LeaseRenewer(CredentialRun run, GrantedLeases granted, IAgentServer server, VaultClient? vault, TimeProvider time,
-    ILogger log) : IDisposable
+internal sealed partial class LeaseRenewer(CredentialRun run, GrantedLeases granted, IAgentServer server, VaultAuthenticator? vault,
+    TimeProvider time, ILogger log) : IDisposable
 {
     /// <summary>Longest lease; one that Vault makes longer is given back.</summary>
     internal const int LongestSeconds = 300;
@@ -25,7 +27,7 @@ internal sealed partial class LeaseRenewer(CredentialRun run, GrantedLeases gran
     private readonly CancellationTokenSource _over = new();
     private readonly Dictionary<string, VaultSecret> _secrets = new(StringComparer.Ordinal);
     private readonly HashSet<string> _lost = new(StringComparer.Ordinal);
-    private VaultToken? _token;
+    private VaultSession? _session;
     private bool _tokenEnded;
 
     // A user that Vault may have made although its answer never came.
@@ -55,16 +57,16 @@ internal sealed partial class LeaseRenewer(CredentialRun run, GrantedLeases gran
         if (vault is null)
             throw new VaultException("the credential is in Vault and this worker knows none: set CAVRA_VAULT__ADDRESS and how to log in");
         var login = time.GetTimestamp();
-        _token = await vault.Login(cancellationToken);
+        _session = await vault.LogInAsync(cancellationToken);
         // Its leases end with it.
-        if (_token.TtlS > 0)
-            _plan.Set(Token, login, _token.TtlS);
-        await server.NoteLeases(run, [.. wanted.Select(lease => Fetching(lease, _token))], cancellationToken);
+        if (_session.Token.TtlS > 0)
+            _plan.Set(Token, login, _session.Token.TtlS);
+        await server.NoteLeases(run, [.. wanted.Select(lease => Fetching(lease, _session.Token))], cancellationToken);
         var notes = ImmutableArray.CreateBuilder<LeaseNote>(wanted.Count);
         foreach (var lease in wanted)
         {
             var started = time.GetTimestamp();
-            var secret = await Read(vault, _token, lease, cancellationToken);
+            var secret = await Read(_session.Client, _session.Token, lease, cancellationToken);
             _secrets[lease.LeaseId] = secret;
             if (secret.LeaseS > LongestSeconds)
                 throw new VaultException(
@@ -190,12 +192,12 @@ internal sealed partial class LeaseRenewer(CredentialRun run, GrantedLeases gran
 
     private async Task RenewToken(CancellationToken cancellationToken)
     {
-        if (_tokenEnded || _token is not { TtlS: > 0 } token)
+        if (_tokenEnded || _session is not { Token.TtlS: > 0 } session)
             return;
         try
         {
             var asked = time.GetTimestamp();
-            _plan.Set(Token, asked, await vault!.RenewSelf(token, LongestSeconds, cancellationToken));
+            _plan.Set(Token, asked, await session.RenewTokenAsync(LongestSeconds, cancellationToken));
         }
         catch (VaultException error)
         {
@@ -219,10 +221,10 @@ internal sealed partial class LeaseRenewer(CredentialRun run, GrantedLeases gran
         }
 
         var id = _secrets[lease.LeaseId].LeaseId;
-        var seconds = await vault!.Renew(_token!, id, lease.TtlS, cancellationToken);
+        var seconds = await _session!.RenewLeaseAsync(id, lease.TtlS, cancellationToken);
         if (seconds > LongestSeconds)
         {
-            await vault.Revoke(_token!, id, cancellationToken);
+            await _session.Client.Revoke(_session.Token, id, cancellationToken);
             _plan.Set(lease.LeaseId, asked, 0);
             throw new VaultException($"renewed for {seconds} s, at most {LongestSeconds} s are allowed: the lease was revoked");
         }
@@ -244,13 +246,13 @@ internal sealed partial class LeaseRenewer(CredentialRun run, GrantedLeases gran
     private async Task<(HashSet<string> Proven, string? Problem)> GiveBack()
     {
         var proven = new HashSet<string>(StringComparer.Ordinal);
-        if (_token is not { } token)
+        if (_session is not { } session)
             return (proven, null);
-        var problem = await RevokeEach(token, proven);
+        var problem = await RevokeEach(session, proven);
         try
         {
             // Whatever came before: Vault then also ends what is not known here because an answer was lost.
-            await vault!.RevokeSelf(token, CancellationToken.None);
+            await session.RevokeTokenAsync(CancellationToken.None);
         }
         catch (VaultException error)
         {
@@ -267,13 +269,13 @@ internal sealed partial class LeaseRenewer(CredentialRun run, GrantedLeases gran
     /// Ends the leases one by one, which returns only when they have ended. Vault's default policy lets a token end itself but no lease: then Vault
     /// queues their end with the token's, and does not say when it has come.
     /// </summary>
-    private async Task<VaultException?> RevokeEach(VaultToken token, HashSet<string> proven)
+    private async Task<VaultException?> RevokeEach(VaultSession session, HashSet<string> proven)
     {
         try
         {
             foreach (var (id, secret) in _secrets.Where(secret => secret.Value.LeaseId.Length > 0))
             {
-                await vault!.Revoke(token, secret.LeaseId, CancellationToken.None);
+                await session.Client.Revoke(session.Token, secret.LeaseId, CancellationToken.None);
                 proven.Add(id);
             }
 

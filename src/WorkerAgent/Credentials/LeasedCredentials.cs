@@ -4,6 +4,7 @@ using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.VaultIntegration.Logins;
 using Cavra.Actors.WorkerAgent.Assignments;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Sandbox;
@@ -13,7 +14,7 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.WorkerAgent.Credentials;
 
 /// <summary>Credentials as the orchestrator grants them: values from its sealed store, or its leave to fetch them from Vault.</summary>
-internal sealed class LeasedCredentials(IAgentServer server, VaultClient? vault, TimeProvider time, ILogger<LeasedCredentials> log)
+internal sealed class LeasedCredentials(IAgentServer server, VaultAuthenticator? vault, TimeProvider time, ILogger<LeasedCredentials> log)
     : ICredentialSource
 {
     /// <summary>How long a step's result waits for its leases to be given back; it goes on in the background.</summary>

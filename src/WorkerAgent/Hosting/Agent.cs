@@ -1,6 +1,7 @@
 using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy.Sandbox;
+using Cavra.Actors.VaultIntegration.Logins;
 using Cavra.Actors.WorkerAgent.Assignments;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Credentials;
@@ -33,7 +34,7 @@ public sealed partial class Agent : IAsyncDisposable
     private readonly Outbox _outbox;
     private readonly AssignmentManager _assignments;
     private readonly AgentConnection _connection;
-    private readonly VaultClient? _vault;
+    private readonly VaultAuthenticator? _vault;
     private readonly CancellationTokenSource _stop = new();
     private readonly TimeProvider _time;
     private Task _proving = Task.CompletedTask;
@@ -45,7 +46,7 @@ public sealed partial class Agent : IAsyncDisposable
         Outbox outbox,
         AssignmentManager assignments,
         AgentConnection connection,
-        VaultClient? vault,
+        VaultAuthenticator? vault,
         TimeProvider time
     )
     {
@@ -226,11 +227,11 @@ public sealed partial class Agent : IAsyncDisposable
         return agent;
     }
 
-    private static VaultClient? OpenVault(AgentOptions options, TimeProvider time)
+    private static VaultAuthenticator? OpenVault(AgentOptions options, TimeProvider time)
     {
         try
         {
-            return options.Vault is { } vault ? new VaultClient(vault, time) : null;
+            return options.Vault is { } vault ? new VaultAuthenticator(vault, time) : null;
         }
         catch (VaultSettingException error)
         {

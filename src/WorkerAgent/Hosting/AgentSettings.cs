@@ -50,6 +50,7 @@ public static class AgentSettings
     [
         .. data.PrivatePaths,
         .. new[] { settings["Worker:Cert"], settings["Worker:Key"], settings["Worker:Ca"], settings["Worker:Log"], settings["Policy:Data"], settings["Secrets:Key_File"] }
+            .Concat(VaultOptions.ListSecretFiles(name => settings["Vault:" + name], Environment.GetEnvironmentVariable))
             .OfType<string>().Where(path => path.Length > 0).Select(path => At(path, currentFolder)),
     ];
 

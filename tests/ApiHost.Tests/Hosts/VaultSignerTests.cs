@@ -1,6 +1,7 @@
 using Cavra.Actors.Application.Hosts.Certificates;
 using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Identity;
+using Cavra.Actors.VaultIntegration.Servers;
 using Microsoft.Extensions.Configuration;
 
 namespace Cavra.Actors.ApiHost.Tests.Hosts;
@@ -22,7 +23,8 @@ public sealed class VaultSignerTests
                 ["VAULT:SSH_ROLE"] = "ssh-{tenant}/cavra",
                 ["VAULT:SSH_TOKEN_FILE"] = token,
             };
-            using var signer = VaultSigner.Read(new ConfigurationBuilder().AddInMemoryCollection(settings).Build(), TimeProvider.System)!;
+            using var vault = new ServerVault(name => settings.GetValueOrDefault("VAULT:" + name), TimeProvider.System);
+            var signer = VaultSigner.Read(new ConfigurationBuilder().AddInMemoryCollection(settings).Build(), vault)!;
 
             (await Should.ThrowAsync<VaultException>(() => signer.PublicKeys(new TenantId(tenant), CancellationToken.None)))
                 .Message.ShouldContain("the tenant's name cannot stand");

@@ -32,6 +32,8 @@ public sealed class VaultProcess : IAsyncDisposable
         {
             WorkingDirectory = folder,
             RedirectStandardInput = true,
+            // The AWS auth method must never look for a region or for credentials on the network.
+            Environment = { ["AWS_EC2_METADATA_DISABLED"] = "true", ["AWS_REGION"] = "eu-west-1" },
             UseShellExecute = false,
         })!;
     }

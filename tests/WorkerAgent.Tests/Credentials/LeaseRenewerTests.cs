@@ -4,6 +4,7 @@ using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Leases;
 using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Testing;
+using Cavra.Actors.VaultIntegration.Logins;
 using Cavra.Actors.VaultStandIn;
 using Cavra.Actors.WorkerAgent.Credentials;
 using Cavra.Actors.WorkerAgent.Tests.Channel;
@@ -19,7 +20,7 @@ public sealed class LeaseRenewerTests : IAsyncLifetime, IDisposable
     private readonly ManualTimeProvider _time = new();
     private readonly StandIn _orchestrator = new();
     private VaultServer _vault = null!;
-    private VaultClient _client = null!;
+    private VaultAuthenticator _client = null!;
     private readonly ConcurrentQueue<LeaseNote> _notes = new();
     private LeaseRenewer? _renewer;
 
@@ -37,7 +38,7 @@ public sealed class LeaseRenewerTests : IAsyncLifetime, IDisposable
             ["ROLE_ID"] = VaultServer.RoleId,
             ["SECRET_ID_FILE"] = secretId
         };
-        _client = new VaultClient(VaultOptions.Read(settings.GetValueOrDefault)!, _time);
+        _client = new VaultAuthenticator(VaultOptions.Read(settings.GetValueOrDefault)!, _time);
     }
 
     public void Dispose()

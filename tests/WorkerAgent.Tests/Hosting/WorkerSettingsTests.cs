@@ -1,6 +1,7 @@
 using Cavra.Actors.Sessions;
 using Cavra.Actors.WorkerAgent.Hosting;
 using Cavra.Actors.WorkerAgent.Tests.Channel;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Hosting;
@@ -100,6 +101,24 @@ public sealed class WorkerSettingsTests
         {
             folder.Delete(recursive: true);
         }
+    }
+
+    [Fact]
+    public void VaultSecretFiles_AreHiddenFromSteps()
+    {
+        var configuration = new ConfigurationBuilder().AddInMemoryCollection(new Dictionary<string, string?>
+        {
+            ["VAULT:ADDRESS"] = "https://127.0.0.1:1",
+            ["VAULT:AUTH"] = "cert",
+            ["VAULT:CLIENT_CERT_FILE"] = "vault.crt",
+            ["VAULT:CLIENT_KEY_FILE"] = "vault.key",
+            ["VAULT:SERVER:SECRET_ID_FILE"] = "/etc/server-secret-id",
+        }).Build();
+
+        var hidden = AgentSettings.Read(configuration, "w-1", "/tmp/here").PrivatePaths;
+
+        hidden.ShouldContain("/tmp/here/vault.key");
+        hidden.ShouldContain("/etc/server-secret-id");
     }
 
     [Fact]

@@ -1,3 +1,5 @@
+using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.VaultIntegration.Servers;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -8,8 +10,9 @@ public static class CertificateServices
 {
     /// <summary>Adds it.</summary>
     public static IServiceCollection AddLoginCertificates(this IServiceCollection services) => services
+        .AddServerVault()
         .AddSingleton<SshAuthorities>()
-        .AddSingleton<ILoginSigner>(s => VaultSigner.Read(s.GetRequiredService<IConfiguration>(), s.GetRequiredService<TimeProvider>())
+        .AddSingleton<ILoginSigner>(s => VaultSigner.Read(s.GetRequiredService<IConfiguration>(), s.GetRequiredService<ServerVault>())
             ?? (ILoginSigner)s.GetRequiredService<SshAuthorities>())
         .AddSingleton<LoginCertifier>();
 }

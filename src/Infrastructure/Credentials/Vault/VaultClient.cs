@@ -1,9 +1,10 @@
+using System.Net.Security;
 using Cavra.Actors.Credentials.Memory;
 
 namespace Cavra.Actors.Credentials.Vault;
 
 /// <summary>
-/// The part of Vault's HTTP API that is needed here. Every call is bounded in time; only calls that change nothing twice are repeated.
+/// The Vault calls that do not use VaultSharp (ADR 22). Every call has a timeout, and only idempotent calls are retried.
 /// </summary>
 public sealed partial class VaultClient : IDisposable
 {
@@ -12,7 +13,11 @@ public sealed partial class VaultClient : IDisposable
 
     /// <summary>Makes a client; nothing is sent yet.</summary>
     /// <exception cref="VaultSettingException">The CA's file cannot be read.</exception>
-    public VaultClient(VaultOptions options, TimeProvider time) => (_options, _connection) = (options, new VaultConnection(options, time));
+    public VaultClient(VaultOptions options, TimeProvider time, Action<SslClientAuthenticationOptions>? configureTls = null) =>
+        (_options, _connection) = (options, new VaultConnection(options, time, configureTls));
+
+    /// <summary>The transport, which VaultSharp shares. This client owns it.</summary>
+    public VaultHttpHandler Handler => _connection.Handler;
 
     /// <summary>Name for metrics and ledger.</summary>
     public string Cluster => _options.Cluster;
@@ -32,32 +37,6 @@ public sealed partial class VaultClient : IDisposable
             );
     }
 
-    /// <summary>Makes a lease longer.</summary>
-    /// <returns>Seconds that it lasts from now.</returns>
-    /// <exception cref="VaultException">Vault says no or is away.</exception>
-    public async Task<int> Renew(VaultToken token, string leaseId, int seconds, CancellationToken cancellationToken)
-    {
-        using var body = Body(json =>
-        {
-            json.WriteString("lease_id", leaseId);
-            json.WriteNumber("increment", seconds);
-        });
-        using var answer = await _connection.Send(HttpMethod.Put, "sys/leases/renew", token, body.Written, "renewing a lease", repeat: true,
-            cancellationToken);
-        return answer.LeaseDuration;
-    }
-
-    /// <summary>Makes the token itself longer.</summary>
-    /// <returns>Seconds that it lasts from now.</returns>
-    /// <exception cref="VaultException">Vault says no or is away.</exception>
-    public async Task<int> RenewSelf(VaultToken token, int seconds, CancellationToken cancellationToken)
-    {
-        using var body = Body(json => json.WriteNumber("increment", seconds));
-        using var answer = await _connection.Send(HttpMethod.Post, "auth/token/renew-self", token, body.Written, "renewing the token", repeat: true,
-            cancellationToken);
-        return answer.TokenDuration;
-    }
-
     /// <summary>Ends a lease; returns once it has ended (<c>sync</c>).</summary>
     /// <exception cref="VaultException">Vault says no or is away.</exception>
     public async Task Revoke(VaultToken token, string leaseId, CancellationToken cancellationToken)
@@ -70,12 +49,6 @@ public sealed partial class VaultClient : IDisposable
         (await _connection.Send(HttpMethod.Put, "sys/leases/revoke", token, body.Written, "revoking a lease", repeat: true,
             cancellationToken)).Dispose();
     }
-
-    /// <summary>Ends the token, and with it every lease that was taken with it.</summary>
-    /// <exception cref="VaultException">Vault says no or is away.</exception>
-    public async Task RevokeSelf(VaultToken token, CancellationToken cancellationToken) =>
-        (await _connection.Send(HttpMethod.Post, "auth/token/revoke-self", token, null, "revoking the token", repeat: true,
-            cancellationToken)).Dispose();
 
     /// <summary>Ends another's token by its accessor, with all its leases.</summary>
     /// <exception cref="VaultException">Vault says no or is away.</exception>
@@ -146,7 +119,7 @@ public sealed partial class VaultClient : IDisposable
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw new VaultException($"{_options.SecretFile} cannot be read: the worker cannot log in at Vault");
+            throw new VaultException($"{_options.SecretFile} cannot be read: it is needed to log in to Vault");
         }
     }
 }

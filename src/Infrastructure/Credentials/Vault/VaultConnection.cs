@@ -1,4 +1,5 @@
 using System.Net.Http.Headers;
+using System.Net.Security;
 using Cavra.Actors.Credentials.Memory;
 
 namespace Cavra.Actors.Credentials.Vault;
@@ -12,9 +13,9 @@ internal sealed class VaultConnection : IDisposable
     private readonly VaultHttpHandler _handler;
 
     /// <exception cref="VaultSettingException">The CA's file cannot be read.</exception>
-    internal VaultConnection(VaultOptions options, TimeProvider time)
+    internal VaultConnection(VaultOptions options, TimeProvider time, Action<SslClientAuthenticationOptions>? configureTls)
     {
-        (_options, _time, _handler) = (options, time, new VaultHttpHandler(options));
+        (_options, _time, _handler) = (options, time, new VaultHttpHandler(options, configureTls));
         Http = new HttpClient(_handler, disposeHandler: false)
         {
             BaseAddress = new Uri(options.Addresses[0], "/v1/"),
@@ -22,6 +23,9 @@ internal sealed class VaultConnection : IDisposable
             Timeout = Timeout.InfiniteTimeSpan,
         };
     }
+
+    /// <summary>The transport of this connection.</summary>
+    internal VaultHttpHandler Handler => _handler;
 
     /// <summary>The client of this connection.</summary>
     internal HttpClient Http { get; }

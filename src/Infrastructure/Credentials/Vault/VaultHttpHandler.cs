@@ -13,7 +13,7 @@ namespace Cavra.Actors.Credentials.Vault;
 public sealed class VaultHttpHandler : DelegatingHandler
 {
     /// <summary>Names the operation in errors. The default is the request's method and path.</summary>
-    internal static readonly HttpRequestOptionsKey<string> Operation = new("Cavra.Vault.Operation");
+    public static readonly HttpRequestOptionsKey<string> Operation = new("Cavra.Vault.Operation");
 
     /// <summary>Leaves the response body unread, so that the caller can read it into locked memory. The caller bounds that read.</summary>
     internal static readonly HttpRequestOptionsKey<bool> IsUnbuffered = new("Cavra.Vault.IsUnbuffered");

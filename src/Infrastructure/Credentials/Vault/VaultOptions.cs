@@ -6,15 +6,27 @@ public enum VaultLogin
     /// <summary><c>auth/approle/login</c> with a role id and a secret id from a file.</summary>
     AppRole,
 
-    /// <summary><c>auth/jwt/login</c> (or Kubernetes' own mount) with a role and a token from a file.</summary>
+    /// <summary><c>auth/jwt/login</c> with a role and a token from a file.</summary>
     Jwt,
 
-    /// <summary>Any login endpoint of Vault's, with a body from a file: cloud IAM (aws, azure, gcp), written by a sidecar that signs it.</summary>
+    /// <summary>Any login endpoint of Vault's, with a body from a file: for example Azure or GCP, where another program writes the file.</summary>
     Endpoint,
+
+    /// <summary>Kubernetes auth, with the pod's service account token.</summary>
+    Kubernetes,
+
+    /// <summary>A TLS client certificate.</summary>
+    Certificate,
+
+    /// <summary>AWS IAM auth, with a signed STS request.</summary>
+    Aws,
+
+    /// <summary>Servers only: a token from a file, without a login.</summary>
+    Token,
 }
 
-/// <summary>One Vault and how to log in to it (settings <c>CAVRA_VAULT__...</c>, docs/guides/credentials.md).</summary>
-public sealed record VaultOptions
+/// <summary>One Vault and how to log in to it (settings <c>CAVRA_VAULT__...</c>, docs/guides/vault.md).</summary>
+public sealed partial record VaultOptions
 {
     /// <summary>The cluster's nodes, or the one address of what stands before them. Tokens go to these hosts only.</summary>
     public required ImmutableArray<Uri> Addresses { get; init; }
@@ -32,12 +44,24 @@ public sealed record VaultOptions
     public VaultLogin Login { get; init; } = VaultLogin.AppRole;
 
     /// <summary>Path below <c>v1/</c> to log in at.</summary>
-    public required string LoginPath { get; init; }
+    public string LoginPath { get; init; } = "";
 
-    /// <summary>AppRole: the role id. JWT: the role's name.</summary>
+    /// <summary>The mount of the auth method.</summary>
+    public string AuthMount { get; init; } = "";
+
+    /// <summary>Whether this is the server's own login, and not a worker's.</summary>
+    public bool IsServer { get; init; }
+
+    /// <summary>The PEM file of the client certificate and its chain. Its key is in <see cref="SecretFile"/>.</summary>
+    public string CertificateFile { get; init; } = "";
+
+    /// <summary>The settings of the AWS login, or null for another method.</summary>
+    public AwsLoginOptions? Aws { get; init; }
+
+    /// <summary>AppRole: the role id. Other methods: the role's name.</summary>
     public string Role { get; init; } = "";
 
-    /// <summary>File of the secret id, of the token, or of the whole login body.</summary>
+    /// <summary>File of the secret id, of the token, of the private key, or of the whole login body.</summary>
     public string SecretFile { get; init; } = "";
 
     /// <summary>Bound of one call.</summary>
@@ -51,40 +75,15 @@ public sealed record VaultOptions
     {
         if (Text(setting, "ADDRESS") is not { } address)
             return null;
-        var login = (Text(setting, "AUTH") ?? "approle").ToLowerInvariant() switch
-        {
-            "approle" => VaultLogin.AppRole,
-            "jwt" => VaultLogin.Jwt,
-            "endpoint" => VaultLogin.Endpoint,
-            var other => throw new VaultSettingException("AUTH", $"must be approle, jwt or endpoint, not '{other}'"),
-        };
-        return new VaultOptions
+        var options = new VaultOptions
         {
             Addresses = ReadAddresses(address),
             Cluster = Text(setting, "CLUSTER") ?? "default",
             Namespace = Text(setting, "NAMESPACE"),
             CaFile = Text(setting, "CA_FILE"),
-            Login = login,
-            LoginPath = login switch
-            {
-                VaultLogin.AppRole => $"auth/{Text(setting, "AUTH_MOUNT") ?? "approle"}/login",
-                VaultLogin.Jwt => $"auth/{Text(setting, "AUTH_MOUNT") ?? "jwt"}/login",
-                _ => needsLogin ? Needed(setting, "LOGIN_PATH").Trim('/') : "",
-            },
-            Role = !needsLogin || login == VaultLogin.Endpoint ? "" : Needed(setting, login == VaultLogin.AppRole ? "ROLE_ID" : "ROLE"),
-            SecretFile = !needsLogin
-                ? ""
-                : Needed(
-                    setting,
-                    login switch
-                    {
-                        VaultLogin.AppRole => "SECRET_ID_FILE",
-                        VaultLogin.Jwt => "JWT_FILE",
-                        _ => "LOGIN_FILE",
-                    }
-                ),
             Timeout = ReadTimeout(Text(setting, "TIMEOUT")),
         };
+        return needsLogin ? options.ReadLogin(setting) : options;
     }
 
     /// <summary>Says where, never with what.</summary>
@@ -119,9 +118,6 @@ public sealed record VaultOptions
 
     private static string? Text(Func<string, string?> setting, string name) =>
         setting(name) is { } text && !string.IsNullOrWhiteSpace(text) ? text.Trim() : null;
-
-    private static string Needed(Func<string, string?> setting, string name) =>
-        Text(setting, name) ?? throw new VaultSettingException(name, "is missing: CAVRA_VAULT__ADDRESS is set and the worker must log in");
 }
 
 /// <summary>A Vault setting that a process cannot start with.</summary>

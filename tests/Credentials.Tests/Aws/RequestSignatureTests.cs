@@ -1,6 +1,4 @@
-using Cavra.Actors.Silo.Retention;
-
-namespace Cavra.Actors.Cluster.Tests;
+namespace Cavra.Actors.Credentials.Aws;
 
 /// <summary>The signature of requests to an S3-compatible store, by the example of its documentation ("Authenticating Requests: Using the
 /// Authorization Header").</summary>
@@ -17,9 +15,8 @@ public sealed class RequestSignatureTests
             ["x-amz-date"] = "20130524T000000Z",
         };
 
-        var header = RequestSignature.Header(
-            "AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", "us-east-1", "GET", "/test.txt", headers,
-            new DateTimeOffset(2013, 5, 24, 0, 0, 0, TimeSpan.Zero));
+        var header = new RequestSignature("AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", "us-east-1", "s3")
+            .CreateHeader("GET", "/test.txt", headers, headers["x-amz-content-sha256"], new DateTimeOffset(2013, 5, 24, 0, 0, 0, TimeSpan.Zero));
 
         header.ShouldBe(
             "AWS4-HMAC-SHA256 Credential=AKIAIOSFODNN7EXAMPLE/20130524/us-east-1/s3/aws4_request, "

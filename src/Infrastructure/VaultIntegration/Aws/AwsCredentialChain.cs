@@ -1,0 +1,113 @@
+using System.Xml;
+using Cavra.Actors.Credentials.Vault;
+using Cavra.Actors.VaultIntegration.Logins;
+
+namespace Cavra.Actors.VaultIntegration.Aws;
+
+/// <summary>
+/// Gets AWS credentials from the first configured source, in the order of the AWS SDKs: environment, web identity token, container endpoint, instance
+/// metadata. It contacts only addresses that the settings or the environment name. If a source fails, it does not try the next one, which could
+/// belong to another identity.
+/// </summary>
+internal sealed class AwsCredentialChain(AwsLoginOptions options, TimeSpan timeout, Func<string, string?> environment, TimeProvider time)
+{
+    private const string WebIdentityFile = "AWS_WEB_IDENTITY_TOKEN_FILE";
+    private const string ContainerRelativeUri = "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI";
+    private const string ContainerFullUri = "AWS_CONTAINER_CREDENTIALS_FULL_URI";
+    private const string ContainerTokenFile = "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE";
+    private const string MetadataEndpoint = "AWS_EC2_METADATA_SERVICE_ENDPOINT";
+    private static readonly TimeSpan ExpiryMargin = TimeSpan.FromMinutes(5);
+    private AwsCredentials? _cached;
+
+    /// <exception cref="VaultException">No source is configured, or the source failed.</exception>
+    internal async Task<AwsCredentials> GetCredentialsAsync(CancellationToken cancellationToken)
+    {
+        if (_cached is { ExpiresAt: { } expiry } cached && time.GetUtcNow() + ExpiryMargin < expiry) return cached;
+        try
+        {
+            return _cached = await FetchAsync(cancellationToken);
+        }
+        catch (Exception error) when (error is JsonException or XmlException or FormatException or KeyNotFoundException or InvalidOperationException)
+        {
+            throw AwsEndpoint.Fail("the credential source sent a response that contains no credentials");
+        }
+    }
+
+    private async Task<AwsCredentials> FetchAsync(CancellationToken cancellationToken)
+    {
+        if (Read("AWS_ACCESS_KEY_ID") is { } keyId) return new(keyId, Require("AWS_SECRET_ACCESS_KEY"), Read("AWS_SESSION_TOKEN"), null);
+        if (Read(WebIdentityFile) is { } file) return await AssumeRoleAsync(file, cancellationToken);
+        if (FindContainerAddress() is { } container) return await FetchFromContainerAsync(container, cancellationToken);
+        if (FindMetadataAddress() is { } metadata) return await FetchFromInstanceAsync(metadata, cancellationToken);
+        throw AwsEndpoint.Fail(
+            $"no source is configured. Set AWS_ACCESS_KEY_ID, {WebIdentityFile} or {ContainerFullUri}, or on EC2 CAVRA_VAULT__AWS_METADATA_ENDPOINT");
+    }
+
+    private async Task<AwsCredentials> AssumeRoleAsync(string tokenFile, CancellationToken cancellationToken)
+    {
+        using var form = new FormUrlEncodedContent(new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["Action"] = "AssumeRoleWithWebIdentity",
+            ["Version"] = "2011-06-15",
+            ["RoleArn"] = Require("AWS_ROLE_ARN"),
+            ["RoleSessionName"] = Read("AWS_ROLE_SESSION_NAME") ?? "cavra",
+            ["WebIdentityToken"] = await SecretFile.ReadAsync(tokenFile, WebIdentityFile, cancellationToken),
+        });
+        using var sts = new AwsEndpoint("STS", options.StsEndpoint, timeout, mayUseProxy: true);
+        var response = AwsEndpoint.ParseXml(await sts.SendAsync(HttpMethod.Post, "", null, form, cancellationToken));
+        return CreateCredentials(name => AwsEndpoint.FindElement(response, name), "SessionToken");
+    }
+
+    private async Task<AwsCredentials> FetchFromContainerAsync(Uri address, CancellationToken cancellationToken)
+    {
+        var token = Read(ContainerTokenFile) is { } file
+            ? await SecretFile.ReadTokenAsync(file, ContainerTokenFile, cancellationToken)
+            : Read("AWS_CONTAINER_AUTHORIZATION_TOKEN");
+        using var endpoint = new AwsEndpoint("the container endpoint", address, timeout);
+        return ParseJson(await endpoint.SendAsync(HttpMethod.Get, "", token is null ? null : ("Authorization", token), null, cancellationToken));
+    }
+
+    // IMDSv2 only: every instance supports it.
+    private async Task<AwsCredentials> FetchFromInstanceAsync(Uri address, CancellationToken cancellationToken)
+    {
+        const string roles = "/latest/meta-data/iam/security-credentials/";
+        using var endpoint = new AwsEndpoint("the instance metadata service", address, timeout);
+        var lifetime = ("X-aws-ec2-metadata-token-ttl-seconds", "60");
+        var token = ("X-aws-ec2-metadata-token", await endpoint.SendAsync(HttpMethod.Put, "/latest/api/token", lifetime, null, cancellationToken));
+        var role = (await endpoint.SendAsync(HttpMethod.Get, roles, token, null, cancellationToken)).Split('\n')[0].Trim();
+        if (role.Length == 0 || !role.All(c => char.IsAsciiLetterOrDigit(c) || "+=,.@_-".Contains(c)))
+            throw AwsEndpoint.Fail("the instance has no IAM role: attach an instance profile");
+        return ParseJson(await endpoint.SendAsync(HttpMethod.Get, roles + role, token, null, cancellationToken));
+    }
+
+    private Uri? FindContainerAddress()
+    {
+        if (Read(ContainerRelativeUri) is not { } path) return Read(ContainerFullUri) is { } full ? ParseAddress(full, ContainerFullUri) : null;
+        if (options.ContainerEndpoint is not { } endpoint)
+            throw AwsEndpoint.Fail($"{ContainerRelativeUri} is set. Also set CAVRA_VAULT__AWS_CONTAINER_ENDPOINT (docs/guides/vault.md)");
+        return ParseAddress($"{endpoint.GetLeftPart(UriPartial.Authority)}/{path.TrimStart('/')}", ContainerRelativeUri);
+    }
+
+    private Uri? FindMetadataAddress() =>
+        string.Equals(Read("AWS_EC2_METADATA_DISABLED"), "true", StringComparison.OrdinalIgnoreCase) ? null
+        : options.MetadataEndpoint ?? (Read(MetadataEndpoint) is { } address ? ParseAddress(address, MetadataEndpoint) : null);
+
+    private static Uri ParseAddress(string text, string variable) =>
+        AwsLoginOptions.ParseCredentialEndpoint(text) ?? throw AwsEndpoint.Fail($"{variable} must be {AwsLoginOptions.CredentialEndpointRule}");
+
+    private static AwsCredentials ParseJson(string json)
+    {
+        using var document = JsonDocument.Parse(json);
+        return CreateCredentials(name => document.RootElement.TryGetProperty(name, out var value) ? value.GetString() : null, "Token");
+    }
+
+    private static AwsCredentials CreateCredentials(Func<string, string?> field, string tokenField) => new(
+        field("AccessKeyId") is { Length: > 0 } keyId ? keyId : throw new FormatException(),
+        field("SecretAccessKey") is { Length: > 0 } secret ? secret : throw new FormatException(),
+        field(tokenField),
+        field("Expiration") is { } expiry ? DateTimeOffset.Parse(expiry, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal) : null);
+
+    private string? Read(string variable) => environment(variable)?.Trim() is { Length: > 0 } value ? value : null;
+
+    private string Require(string variable) => Read(variable) ?? throw AwsEndpoint.Fail($"{variable} is missing");
+}

@@ -1,0 +1,132 @@
+using Cavra.Actors.Credentials.Memory;
+using Cavra.Actors.Credentials.Vault;
+using Cavra.Actors.VaultIntegration.Logins;
+
+namespace Cavra.Actors.VaultIntegration.Servers;
+
+/// <summary>
+/// A server's own login. It renews the token at half its lifetime, and logs in again when the token approaches its maximum TTL, has expired or was
+/// revoked. Concurrent callers share one login.
+/// </summary>
+internal sealed class LoginIdentity(VaultOptions options, TimeProvider time, Func<string, string?>? environment) : IVaultIdentity
+{
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(30);
+
+    private readonly VaultAuthenticator _authenticator = new(options, time, environment);
+    private readonly Lock _gate = new();
+    private Grant? _grant;
+    private Task<VaultSession>? _refresh;
+    private (string Message, DateTimeOffset RetryAt)? _failure;
+
+    public async Task<T> RunAsync<T>(Func<VaultSession, Task<T>> call, CancellationToken cancellationToken)
+    {
+        var session = await GetSessionAsync(cancellationToken);
+        try
+        {
+            return await call(session);
+        }
+        catch (VaultException error) when (error.Status == 403)
+        {
+            // Vault returns 403 both for a missing permission and for an invalid token. Only the latter needs a new token.
+            if (await IsAcceptedAsync(session, cancellationToken)) throw;
+        }
+
+        if (_grant is { } rejected && rejected.Session == session) Interlocked.CompareExchange(ref _grant, null, rejected);
+        return await call(await GetSessionAsync(cancellationToken));
+    }
+
+    public async Task<string?> MaintainAsync(CancellationToken cancellationToken)
+    {
+        var now = time.GetUtcNow();
+        if (now < _grant?.RefreshAt) return null;
+        if (_failure is { } failure && now < failure.RetryAt) return failure.Message;
+        try
+        {
+            await RefreshAsync(cancellationToken);
+            _failure = null;
+        }
+        catch (VaultException error)
+        {
+            _failure = ($"the server's token was not refreshed: {error.Message}", now + RetryInterval);
+        }
+
+        return _failure?.Message;
+    }
+
+    public Task LogOutAsync(CancellationToken cancellationToken) =>
+        Interlocked.Exchange(ref _grant, null) is { Session.Token.Accessor.Length: > 0 } grant
+            ? grant.Session.RevokeTokenAsync(cancellationToken)
+            : Task.CompletedTask;
+
+    public void Dispose() => _authenticator.Dispose();
+
+    private static async Task<bool> IsAcceptedAsync(VaultSession session, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await session.RenewTokenAsync(null, cancellationToken);
+            return true;
+        }
+        catch (VaultException error)
+        {
+            return error.Status != 403;
+        }
+    }
+
+    private Task<VaultSession> GetSessionAsync(CancellationToken cancellationToken) =>
+        _grant is { } grant && time.GetUtcNow() < grant.ExpiresAt ? Task.FromResult(grant.Session) : RefreshAsync(cancellationToken);
+
+    private Task<VaultSession> RefreshAsync(CancellationToken cancellationToken)
+    {
+        lock (_gate)
+        {
+            // One caller's cancellation must not fail the others. The call timeout bounds the shared task.
+            if (_refresh is not { IsCompleted: false }) _refresh = Task.Run(RenewOrLogInAsync, CancellationToken.None);
+            return _refresh.WaitAsync(cancellationToken);
+        }
+    }
+
+    private async Task<VaultSession> RenewOrLogInAsync()
+    {
+        using var correlation = VaultCorrelation.BeginPurpose("server-login");
+        var now = time.GetUtcNow();
+        if (_grant is { } grant && now < grant.ExpiresAt && (now < grant.RefreshAt || await TryRenewAsync(grant.Session, now))) return grant.Session;
+        try
+        {
+            // The previous token is left to expire, because calls may still be using it.
+            var session = await _authenticator.LogInAsync(CancellationToken.None);
+            _grant = Grant.Create(session, now, session.Token.TtlS);
+            return session;
+        }
+        catch (SecretMemoryException error)
+        {
+            throw new VaultException($"the login: {error.Message}");
+        }
+    }
+
+    /// <returns>False if a new login is needed.</returns>
+    private async Task<bool> TryRenewAsync(VaultSession session, DateTimeOffset now)
+    {
+        try
+        {
+            var seconds = await session.RenewTokenAsync(null, CancellationToken.None);
+            // A much shorter lifetime means that the token is close to its maximum TTL.
+            if (seconds * 2L <= session.Token.TtlS) return false;
+            _grant = Grant.Create(session, now, seconds);
+            return true;
+        }
+        catch (VaultException)
+        {
+            // This includes 500, which Vault returns when an auth method refuses the renewal.
+            return false;
+        }
+    }
+
+    private sealed record Grant(VaultSession Session, DateTimeOffset RefreshAt, DateTimeOffset ExpiresAt)
+    {
+        /// <param name="seconds">The token's lifetime, or 0 if it never expires.</param>
+        internal static Grant Create(VaultSession session, DateTimeOffset now, int seconds) => seconds > 0
+            ? new(session, now.AddSeconds(seconds / 2.0), now.AddSeconds(seconds))
+            : new(session, DateTimeOffset.MaxValue, DateTimeOffset.MaxValue);
+    }
+}

@@ -1,0 +1,67 @@
+using Cavra.Actors.Credentials.Vault;
+using Cavra.Actors.VaultIntegration.Logins;
+
+namespace Cavra.Actors.VaultIntegration.Servers;
+
+/// <summary>A token that the operator or Vault Agent keeps in a file. The server renews it, but cannot replace it.</summary>
+/// <param name="setting">The variable that names the file, for messages.</param>
+internal sealed class TokenFileIdentity(VaultOptions options, string path, string setting, TimeProvider time) : IVaultIdentity
+{
+    private static readonly TimeSpan MaxRenewalInterval = TimeSpan.FromHours(1);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ExpiryWarningPeriod = TimeSpan.FromDays(7);
+
+    private readonly VaultClient _client = new(options, time);
+    private string? _token;
+    private int _grantedSeconds;
+    private DateTimeOffset _renewAt;
+    private string? _problem;
+
+    public async Task<T> RunAsync<T>(Func<VaultSession, Task<T>> call, CancellationToken cancellationToken) =>
+        await call(await OpenSessionAsync(cancellationToken));
+
+    public async Task<string?> MaintainAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            var session = await OpenSessionAsync(cancellationToken);
+            if (session.Token.Value != _token) (_token, _grantedSeconds, _renewAt) = (session.Token.Value, 0, DateTimeOffset.MinValue);
+            if (time.GetUtcNow() >= _renewAt) _problem = await RenewAsync(session, cancellationToken);
+            return _problem;
+        }
+        catch (VaultException error)
+        {
+            return error.Message;
+        }
+    }
+
+    public Task LogOutAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public void Dispose() => _client.Dispose();
+
+    private async Task<VaultSession> OpenSessionAsync(CancellationToken cancellationToken) =>
+        new(_client, new VaultToken(await SecretFile.ReadTokenAsync(path, setting, cancellationToken), "", 0, ""), time);
+
+    private async Task<string?> RenewAsync(VaultSession session, CancellationToken cancellationToken)
+    {
+        using var correlation = VaultCorrelation.BeginPurpose("token-renewal");
+        var now = time.GetUtcNow();
+        try
+        {
+            var previous = _grantedSeconds;
+            _grantedSeconds = await session.RenewTokenAsync(null, cancellationToken);
+            var lifetime = TimeSpan.FromSeconds(_grantedSeconds);
+            _renewAt = now + (lifetime / 2 < MaxRenewalInterval ? lifetime / 2 : MaxRenewalInterval);
+            // Vault grants less than before only when the token approaches its maximum TTL.
+            return _grantedSeconds < previous && lifetime < ExpiryWarningPeriod
+                ? $"the token in {setting} reaches its maximum TTL in {_grantedSeconds} s: replace it with a periodic token, or configure a login"
+                : null;
+        }
+        catch (VaultException error)
+        {
+            // 400: a root token, a batch token or another token that is not renewable.
+            _renewAt = error.Status == 400 ? DateTimeOffset.MaxValue : now + RetryInterval;
+            return $"the token in {setting} was not renewed, so replace it if it expires: {error.Message}";
+        }
+    }
+}

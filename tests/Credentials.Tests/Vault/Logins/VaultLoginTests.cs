@@ -1,0 +1,96 @@
+using Cavra.Actors.Testing.Vault;
+using Cavra.Actors.VaultIntegration;
+using Cavra.Actors.VaultIntegration.Logins;
+
+namespace Cavra.Actors.Credentials.Vault.Logins;
+
+/// <summary>Each auth method against real Vault, for workers and for servers.</summary>
+[Trait("Tier", "Slow")]
+public sealed class VaultLoginTests(RealVault vault) : IClassFixture<RealVault>, IAsyncDisposable
+{
+    private readonly AuthMethods _methods = new(vault);
+
+    public static MatrixTheoryData<string, bool> Logins { get; } = new(["approle", "jwt", "kubernetes", "cert", "endpoint"], [false, true]);
+
+    public ValueTask DisposeAsync() => _methods.DisposeAsync();
+
+    [RealVaultTheory]
+    [MemberData(nameof(Logins))]
+    public async Task Login_GivesATokenThatRenewsAndRevokes_AndEveryCallIsCorrelated(string method, bool isServer)
+    {
+        using var authenticator = CreateAuthenticator(await _methods.EnableAsync(method), isServer);
+        using var correlation = VaultCorrelation.BeginPurpose($"{method}-{isServer}");
+
+        var session = await authenticator.LogInAsync(CancellationToken.None);
+        session.Token.TtlS.ShouldBe(300);
+        (await session.RenewTokenAsync(120, CancellationToken.None)).ShouldBe(120);
+        await session.RevokeTokenAsync(CancellationToken.None);
+
+        (await vault.ListAsync("auth/token/accessors")).ShouldNotContain(session.Token.Accessor);
+        var calls = vault.ReadAuditResponses().Where(entry => RealVault.GetCorrelationId(entry) == VaultCorrelation.Current).ToList();
+        calls.Select(entry => ((string)entry["request"]!["path"]!).Split('/')[^1]).ShouldBe(["login", "renew-self", "revoke-self"]);
+        ((string?)calls[0]["request"]!["id"]).ShouldBe(session.Token.RequestId);
+    }
+
+    [RealVaultFact]
+    public async Task CertificateIsReplaced_NewLoginsUseIt_AndEarlierTokensStillRenew()
+    {
+        var settings = await _methods.EnableAsync("cert");
+        using var authenticator = CreateAuthenticator(settings, isServer: false);
+        var before = await authenticator.LogInAsync(CancellationToken.None);
+
+        _methods.IssueCertificate(settings);
+        var after = await authenticator.LogInAsync(CancellationToken.None);
+
+        (await ReadSerialAsync(after)).ShouldNotBe(await ReadSerialAsync(before));
+        (await before.RenewTokenAsync(120, CancellationToken.None)).ShouldBe(120);
+    }
+
+    [RealVaultTheory]
+    [InlineData("cert", "CLIENT_KEY_FILE", "planted-text", "must contain a PEM certificate and its unencrypted private key")]
+    [InlineData("cert", "CLIENT_CERT_FILE", " \n", "(CAVRA_VAULT__SERVER__CLIENT_CERT_FILE) is empty")]
+    [InlineData("jwt", "JWT_FILE", "planted-text", "Vault refused the login")]
+    [InlineData("approle", "SECRET_ID_FILE", "planted-text", "Vault refused the login")]
+    public async Task WrongSecret_FailsWithoutQuotingIt(string method, string file, string content, string expected)
+    {
+        var settings = await _methods.EnableAsync(method);
+        File.WriteAllText(settings[file]!, content);
+        using var authenticator = CreateAuthenticator(settings, isServer: true);
+
+        var error = await Should.ThrowAsync<VaultException>(() => authenticator.LogInAsync(CancellationToken.None));
+
+        error.Message.ShouldContain(expected);
+        error.Message.ShouldNotContain("planted");
+    }
+
+    [RealVaultFact]
+    public async Task RefusedSecretId_IsNotRepeatedUntilVaultLocksTheRole()
+    {
+        var settings = await _methods.EnableAsync("approle");
+        var valid = File.ReadAllText(settings["SECRET_ID_FILE"]!);
+        File.WriteAllText(settings["SECRET_ID_FILE"]!, "expired");
+        using var authenticator = CreateAuthenticator(settings, isServer: true);
+        for (var attempt = 0; attempt < 6; attempt++) await Should.ThrowAsync<VaultException>(() => authenticator.LogInAsync(CancellationToken.None));
+
+        File.WriteAllText(settings["SECRET_ID_FILE"]!, valid);
+
+        (await authenticator.LogInAsync(CancellationToken.None)).Token.TtlS.ShouldBe(300);
+    }
+
+    [RealVaultFact]
+    public async Task WorkerReceivesABatchToken_RefusesIt()
+    {
+        var settings = await _methods.EnableAsync("cert");
+        await vault.WriteAsync($"sys/auth/{settings["AUTH_MOUNT"]}/tune", new { token_type = "batch" });
+        using var authenticator = CreateAuthenticator(settings, isServer: false);
+
+        (await Should.ThrowAsync<VaultException>(() => authenticator.LogInAsync(CancellationToken.None))).Message.ShouldContain("token_type=service");
+    }
+
+    private static VaultAuthenticator CreateAuthenticator(Dictionary<string, string?> settings, bool isServer) => new(
+        isServer ? VaultOptions.ReadServerLogin(AuthMethods.ForServer(settings).GetValueOrDefault)! : VaultOptions.Read(settings.GetValueOrDefault)!,
+        TimeProvider.System);
+
+    private async Task<string?> ReadSerialAsync(VaultSession session) =>
+        (string?)(await vault.WriteAsync("auth/token/lookup", new { token = session.Token.Value }))!["data"]!["meta"]!["serial_number"];
+}
