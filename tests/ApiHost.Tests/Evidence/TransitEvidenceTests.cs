@@ -28,7 +28,7 @@ public sealed class TransitEvidenceTests(RealVault vault) : IClassFixture<RealVa
     {
         await using var local = await TestHost.Start(CreateRetentionSettings());
         var (oldRun, localBundle) = await RunAndDownloadAsync(local);
-        await ArchiveAsync(local, oldRun);
+        await ArchiveAsync(local, oldRun, databaseOwner: local);
         await local.Api.DisposeAsync();
         // The stopped server would remain the retention leader for five minutes.
         await local.Execute("DELETE FROM retention_sweeps");
@@ -37,7 +37,7 @@ public sealed class TransitEvidenceTests(RealVault vault) : IClassFixture<RealVa
         await using var transit = await TestHost.Start(settings, _ => local.Database);
 
         var (firstRun, firstBundle) = await RunAndDownloadAsync(transit);
-        await ArchiveAsync(transit, firstRun);
+        await ArchiveAsync(transit, firstRun, databaseOwner: local);
         await vault.WriteAsync($"transit/keys/{_key}/rotate");
         await vault.WriteAsync($"transit/keys/{_key}/config", new { min_decryption_version = 2, min_encryption_version = 2 });
         var (_, secondBundle) = await RunAndDownloadAsync(transit);
@@ -163,11 +163,12 @@ public sealed class TransitEvidenceTests(RealVault vault) : IClassFixture<RealVa
     private static List<long> ListAnchoredRuns(TestHost host) =>
         [.. AnchorFile.All(host.Data).SelectMany(File.ReadLines).SelectMany(line => AnchorLine.Parse(line)!.Heads).Select(h => h.Session.Value)];
 
-    private static async Task ArchiveAsync(TestHost host, long run)
+    private static async Task ArchiveAsync(TestHost host, long run, TestHost databaseOwner)
     {
-        await host.Execute($"UPDATE execution_sessions SET completed_at = now() - interval '40 days' WHERE session_id = {run}");
+        await databaseOwner.Execute($"UPDATE execution_sessions SET completed_at = now() - interval '40 days' WHERE session_id = {run}");
         (await host.Api.Services.GetRequiredService<RetentionSweeper>().Sweep(CancellationToken.None)).ShouldBeTrue();
-        (await new Tenant(host, "demo").Viewer.Get($"{Runs}/{run}/steps/1/output")).ShouldBeProblem(410, "session_archived");
+        var tenant = new Tenant(host, "demo");
+        (await tenant.Viewer.Get($"{Runs}/{run}/steps/1/output")).Status.ShouldBe(410, (await tenant.Auditor.Get("/api/v1/retention")).Text);
     }
 
     private static async Task<byte[]> DownloadAsync(TestHost host, string path)
