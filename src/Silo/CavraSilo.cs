@@ -8,7 +8,6 @@ using Cavra.Actors.Assurance;
 using Cavra.Actors.ChangeRecords;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Evidence.Anchors;
-using Cavra.Actors.Evidence.Signing;
 using Cavra.Actors.Grains.Operations;
 using Cavra.Actors.Grains.Runbooks;
 using Cavra.Actors.OnCall;
@@ -68,7 +67,7 @@ public static class CavraSilo
         var settings = SiloSettings.Read(configuration);
         services.AddSingleton(settings);
         services.AddSingleton(settings.Sessions);
-        services.AddSingleton(settings.Workers);
+        services.AddSingleton(settings.Workers).AddSingleton(ReadKeptFileSettings(configuration));
         services.AddSingleton(settings.FeatureFlags);
         services.AddSingleton(new SiloPlace(dataDirectory));
         services.TryAddSingleton(s => new WallClock(s.GetRequiredService<TimeProvider>()));
@@ -94,18 +93,18 @@ public static class CavraSilo
         services.AddSingleton(s => s.GetRequiredService<SiloStorage>().Secrets.Values);
         services.AddSingleton<HostListening>();
         services.AddHosted<IRegistryDirectory<AcceptedPolicy>, AcceptedPolicies>();
+        services.AddHosted<IClusterFormat, ClusterFormat>();
         // A worker asks the grains: it has no directories, and no key that signs evidence.
         if (settings.Cluster.Role == ClusterRole.Worker) return services.AddGrains(settings);
         services.AddHosted<IOnCallSchedules, OnCallSchedules>();
         services.AddSingleton<IChangeRecords, ChangeRecordReader>();
         services.AddSingleton<IPlanThreads, PlanThreads>();
         services.AddHosted<ISubjectDirectory, SubjectDirectory>();
-        services.AddHosted<IClusterFormat, ClusterFormat>();
         services.AddDirectory(s => s.Credentials);
         services.AddDirectory(s => s.Hosts);
         services.AddSingleton<HostEditor>();
         services.AddSingleton(s => s.GetRequiredService<SiloStorage>().Secrets.Evidence);
-        services.AddSingleton(s => s.GetRequiredService<EvidenceKeys>().Signing);
+        services.AddEvidenceSigner(configuration);
         services.AddHosted<ICheckpoints, Checkpoints>();
         services.AddGrains(settings);
         services.AddSingleton(new PublicAddress(settings.Notifications.PublicUrl));
@@ -166,6 +165,12 @@ public static class CavraSilo
         var storage = new SiloStorage(SiloSettings.Read(configuration), new SiloPlace(dataDirectory, host), time, loggers, meter);
         storage.Begin();
         return storage;
+    }
+
+    private static KeptFileSettings ReadKeptFileSettings(IConfiguration configuration)
+    {
+        var (file, run, all) = (SettingTable.KeptFile, SettingTable.KeptFilesOfRun, SettingTable.KeptFilesOfAll);
+        return new(new(file.Value(configuration), run.Value(configuration), all.Value(configuration)), (file.Variable, run.Variable, all.Variable));
     }
 
     private static IServiceCollection AddGrains(this IServiceCollection services, SiloSettings settings)

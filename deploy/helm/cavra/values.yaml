@@ -10,6 +10,8 @@ settings: {}
 # By digest (sha256:...) where it is given, else by tag; the chart's own version when there is neither.
 images:
   host: { repository: cavra-host, tag: "", digest: "" }
+  # Set { repository: cavra-silo } to use the smaller silo image. Without a repository, silos run the host image in the silo role.
+  silo: {}
   worker: { repository: cavra-worker, tag: "", digest: "" }
   pullSecrets: []
 
@@ -51,6 +53,8 @@ worker:
   replicas: 2
   # The tenant that they serve.
   tenant: demo
+  # orleans connects them to the silos as grain clients. Only for trusted workers: one that is compromised could approve steps.
+  transport: websocket
   resources:
     requests: { cpu: 500m, memory: 512Mi }
     limits: { memory: 4Gi }

@@ -2,9 +2,9 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Installation.Keys;
-using Cavra.Actors.Queries;
 using Cavra.Actors.Silo.Hosting;
 using Cavra.Actors.Silo.Settings;
+using Cavra.Actors.Silo.Workers;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
@@ -103,9 +103,6 @@ internal sealed record ApiSettings : ServerSettings
     /// <summary>How soon after a lost channel a worker's sessions may go to others, told to workers as their lease.</summary>
     public TimeSpan WorkerFailoverGrace { get; init; }
 
-    /// <summary>Bytes that the files may take which steps keep.</summary>
-    public KeptFileSettings KeptFiles { get; init; } = new(new KeptFileLimits(0, 0, 0));
-
     /// <summary>
     /// Whether an origin is this installation's own: the host that the request was sent to, or the public address, which a proxy may have replaced by
     /// another.
@@ -126,7 +123,7 @@ internal sealed record ApiSettings : ServerSettings
             KeyFile = SettingTable.KeyFile.Text(configuration) is { } key ? Path.GetFullPath(key, currentDirectory) : null,
             AgentAddress = HostSettings.AgentAddress.Value(configuration),
             AgentTls = AgentTls.Read(configuration, currentDirectory),
-            AgentNames = Hosts(configuration, HostSettings.AgentNames),
+            AgentNames = AgentTls.ReadNames(configuration),
             AgentPort = HostSettings.AgentPort.Value(configuration),
             Issuer = HostSettings.Issuer.Text(configuration)!,
             Audiences = [.. HostSettings.Audience.Text(configuration)!.Split(',', StringSplitOptions.TrimEntries)],
@@ -148,7 +145,6 @@ internal sealed record ApiSettings : ServerSettings
             WorkerHeartbeat = workers.Heartbeat,
             WorkerOfflineAfter = workers.OfflineAfter,
             WorkerFailoverGrace = workers.FailoverGrace,
-            KeptFiles = KeptFileSettings.Read(configuration),
         };
         var needsIssuer = settings.ConsoleClient is not null ? HostSettings.ConsoleClient
             : settings.AgentClients.IsEmpty ? null : HostSettings.AgentClients;
@@ -176,12 +172,6 @@ internal sealed record ApiSettings : ServerSettings
                 $"is {settings.ApiAddress}, beyond this machine, and the tokens are the development issuer's. Set {ServerSettingTable.Jwks.Variable} to your issuer's keys, or {HostSettings.DevelopmentAnywhere.Variable}=true where nobody else reaches the port"
             );
         return settings;
-    }
-
-    private static ImmutableArray<string> Hosts(IConfiguration configuration, Setting setting)
-    {
-        var names = Parts(configuration, setting);
-        return names.FirstOrDefault(n => Uri.CheckHostName(n) == UriHostNameType.Unknown) is { } wrong ? throw setting.Wrong(wrong) : [.. names];
     }
 
     private static string[] Parts(IConfiguration configuration, Setting setting) =>

@@ -37,8 +37,10 @@ using Cavra.Actors.Application;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Hosts.Certificates;
 using Cavra.Actors.Application.SampleData;
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Evidence.Bundles;
 using Cavra.Actors.Silo.Retention;
+using Cavra.Actors.Silo.Workers;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
@@ -59,7 +61,7 @@ internal static class RouteMap
 
     private static IServiceCollection AddHandlers(this IServiceCollection services) => services
         .AddSingleton<ProcessMetrics>()
-        .AddSingleton<CertificateWatch>()
+        .AddSingleton<IWorkerCertificateWatch, CertificateWatch>()
         .AddSingleton<InstallationGauges>()
         .AddHostedService(s => s.GetRequiredService<InstallationGauges>())
         .AddSingleton<HealthRoutes>()
@@ -133,7 +135,7 @@ internal static class RouteMap
         .AddHostedService(s => s.GetRequiredService<PolledChannels>())
         .AddSingleton<AgentRoutes>()
         .AddHostedService<SampleRunbooks>()
-        .AddHostedService<InProcessEngine>();
+        .AddEngine();
 
     /// <summary>Maps them all.</summary>
     public static void Map(WebApplication app)

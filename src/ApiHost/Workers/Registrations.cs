@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
@@ -11,10 +12,10 @@ namespace Cavra.Actors.ApiHost.Workers;
 /// <summary>Register, heartbeat, drain, leave: what a worker says of itself.</summary>
 internal sealed class Registrations(AgentClients clients, ApiSettings settings)
 {
-    private const int MaxItems = 64;
-    private const int MaxName = 128;
-    private const int MaxConcurrency = 1000;
-    private const int MaxHeld = 1000;
+    private const int MaxItems = WorkerRequests.MaxItems;
+    private const int MaxName = WorkerRequests.MaxName;
+    private const int MaxConcurrency = WorkerRequests.MaxConcurrency;
+    private const int MaxHeld = WorkerRequests.MaxConcurrency;
 
     private static readonly TableShape LabelShape = new(
         "Free; max_waiting says how many sessions it keeps beside these while they wait for a person, resumes: true that it takes such sessions up "
@@ -40,7 +41,7 @@ internal sealed class Registrations(AgentClients clients, ApiSettings settings)
         using var body = await RequestBody.Object(context);
         if (body is null) return;
         var (said, named) = Registration(body);
-        var registration = said with { WorkerId = identity.Worker.Value, CertificateKey = identity.CertificateKey, Tenants = identity.Tenants };
+        var registration = identity.ApplyTo(said);
         if (!await body.IsGood(context) || !await identity.IsOwn(context, named)) return;
         var reply = await Grain(identity).Register(registration);
         if (reply.Refusal is { } refusal)

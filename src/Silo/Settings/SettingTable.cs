@@ -102,7 +102,7 @@ public static class SettingTable
     public static readonly Setting ClusterRedis = new("CLUSTER:REDIS", "", "a Redis connection string such as redis:6379,ssl=true",
         "For membership redis. Put a password into the file of --config, mode 0600.");
     public static readonly Setting<ClusterRole> ClusterRole = Setting.OneOf("CLUSTER:ROLE", Settings.ClusterRole.Both,
-        "What this process does (docs/guides/cluster.md).");
+        "What this process does (docs/guides/cluster.md). cavra-silo defaults to silo and also accepts database.");
     public static readonly Setting ClusterId = new("CLUSTER:ID", "cavra", "1 to 100 letters, digits, - and _", "Name of the cluster.");
     public static readonly Setting<IPAddress> ClusterAddress = Setting.Address("CLUSTER:ADDRESS", "an IP address of this machine",
         "The silo's address for other silos and clients.");
@@ -117,6 +117,8 @@ public static class SettingTable
         "PEM of the CA of these certificates. Never give one to a worker agent: its holder may call every grain.");
     public static readonly Setting<bool> PlainCluster = Setting.Flag("CLUSTER:PLAIN",
         "Allows plain TCP between hosts, for networks that are encrypted themselves.");
+    public static readonly Setting<bool> AcceptWorkers = Setting.Flag("CLUSTER:ACCEPT_WORKERS",
+        "Silos accept worker certificates on the gateway port. Only for trusted workers: one that is compromised could approve steps.");
     public static readonly Setting<bool> Dashboard = Setting.Flag("CLUSTER:DASHBOARD",
         "The Orleans dashboard at /orleans/ (docs/reference/observability.md); the same on all hosts.");
 #pragma warning restore CS1591

@@ -48,7 +48,7 @@ internal static partial class WorkerProcess
             if (args is [ConnectorReport.Verb, .. var rest])
                 return await ConnectorReport.Run(rest, Console.Out);
             var settings = WorkerSettings.Read(args, Directory.GetCurrentDirectory());
-            using var logs = WorkerLogs.Open(settings.Agent.Name, settings.Log, settings.LogLevel);
+            using var logs = WorkerLogs.Open(settings.Agent.Name, settings.Log, settings.Configuration);
             using var traces = TraceExport.Start("cavra-worker", settings.Agent.Name);
             using var memory = IdleMemory.Start();
             return await Run(settings, logs);
@@ -64,9 +64,10 @@ internal static partial class WorkerProcess
     {
         var log = logs.CreateLogger("Worker");
         using var certificates = WorkerCertificates.Open(settings, log);
-        var server = new HttpAgentServer(settings.Agent.Name, settings.Api, certificates.ForClient(), settings.Ping, problem =>
-            LogBadFrame(log, problem)
-        );
+        void LogProblem(string problem) => LogBadFrame(log, problem);
+        var server = settings.Gateways.IsEmpty
+            ? new HttpAgentServer(settings.Agent.Name, settings.Api, certificates.ForClient(), settings.Ping, LogProblem)
+            : GrainAgentServer.Create(settings, certificates, LogProblem);
         var policy = new EvaluatedPolicy(PolicyDataSource.Open(settings.PolicyData, TimeProvider.System));
         // Heard from the first trial of a sandbox on: a signal that ended the process in its midst would leave that sandbox behind.
         using var signals = new StopSignals();

@@ -1,0 +1,52 @@
+using Cavra.Actors.Application.Operations;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers.Channel;
+
+namespace Cavra.Actors.Application.Workers;
+
+public sealed partial class AgentLink
+{
+    private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LastRetry = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryBound = TimeSpan.FromSeconds(60);
+
+    /// <summary>Tells the worker's grain that the channel is alive. Closes the link if a new activation of the grain does not know it.</summary>
+    public async Task ReportAliveAsync(int roundTripMs)
+    {
+        try
+        {
+            if (!await _client.Port.ChannelAlive(ChannelId, roundTripMs)) await CloseSoon(ChannelEnds.Unknown);
+        }
+        catch (Exception e) when (Outage.Is(e))
+        {
+            // The next ping retries.
+        }
+    }
+
+    // An outage is waited out, for what is not acknowledged only comes again after a reconnect; default when it lasts too long.
+    private async Task<ImmutableArray<FrameReceipt>> Report(SessionId session, ImmutableArray<SessionFrame> batch)
+    {
+        var started = _time.GetTimestamp();
+        for (var pause = FirstRetry; ; pause = pause * 2 < LastRetry ? pause * 2 : LastRetry)
+        {
+            try
+            {
+                var receipts = await _client.Report(session, batch);
+                if (!receipts.Any(r => r.Code is "unavailable" or "overloaded")) return receipts;
+            }
+            catch (Exception e) when (Outage.Is(e))
+            {
+                Retrying(Worker.Value, session.Value, e.Message);
+            }
+
+            if (_time.GetElapsedTime(started) > RetryBound)
+            {
+                await Close(ChannelEnds.Unavailable);
+                return default;
+            }
+
+            await Task.Delay(pause, _time, Closed);
+        }
+    }
+}

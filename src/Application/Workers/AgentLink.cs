@@ -1,0 +1,274 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Threading.Channels;
+using Cavra.Actors.Application.Workers.Frames;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Redaction;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers;
+using Cavra.Actors.Workers.Channel;
+using Microsoft.Extensions.Logging;
+
+namespace Cavra.Actors.Application.Workers;
+
+/// <summary>
+/// One worker's channel without its wire: reports frames to their sessions (of one session in order, of several side by side), collects
+/// acknowledgements, and takes what goes down. The WebSocket and the engine inside the host are its two wires.
+/// </summary>
+public sealed partial class AgentLink : IAgentChannel, IDisposable
+{
+    /// <summary>Frames that may wait to go down; one more closes the channel, the worker resends and is resent to after its reconnect.</summary>
+    public const int DownLimit = 4096;
+
+    /// <summary>Frames that may wait to be reported; beyond it the wire is not read.</summary>
+    public const int UpLimit = 512;
+
+    private static readonly TimeSpan ReasonTime = TimeSpan.FromMilliseconds(500);
+
+    private const int MaxBatch = 256;
+    private const int MaxFaults = 100;
+
+    /// <summary>Acknowledgements that may wait to be sent with the next frame, and how long.</summary>
+    private const int MaxWaitingAcks = 64;
+    private static readonly TimeSpan AckDelay = TimeSpan.FromMilliseconds(5);
+
+    private readonly AgentClient _client;
+    private readonly TimeProvider _time;
+    private readonly ILogger _logger;
+    private readonly Channel<AgentFrame> _down = Channel.CreateBounded<AgentFrame>(
+        new BoundedChannelOptions(DownLimit) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait }
+    );
+    private readonly SemaphoreSlim _room = new(UpLimit, UpLimit);
+    private readonly CancellationTokenSource _closed = new();
+    private readonly Lock _gate = new();
+    private readonly Dictionary<SessionId, Queue<SessionFrame>> _queues = [];
+    private readonly Queue<AgentFrame> _acks = new();
+    private readonly Timer _ackTimer;
+    private bool _isAckTimerSet;
+    private readonly FrameRedaction _redaction;
+    private int _disposed;
+    private int _faults;
+
+    /// <summary>Makes the link of a worker.</summary>
+    public AgentLink(AgentClient client, string channelId, TimeProvider time, RedactionRules redaction, ILogger logger)
+    {
+        (_client, ChannelId, _time, _logger, Closed) = (client, channelId, time, logger, _closed.Token);
+        _redaction = new FrameRedaction(redaction);
+        // Waits for the wire are in real time, whatever clock the host lives by.
+        _ackTimer = new Timer(static link => ((AgentLink)link!).SendAcks(), this, Timeout.Infinite, Timeout.Infinite);
+    }
+
+    /// <summary>The worker, by its certificate.</summary>
+    public WorkerId Worker => _client.Worker;
+
+    /// <summary>This channel's name; a later one of the same worker has another.</summary>
+    public string ChannelId { get; }
+
+    /// <summary>Waits until something is to go down; false when the link has ended.</summary>
+    public ValueTask<bool> WaitToSend(CancellationToken cancellationToken) => _down.Reader.WaitToReadAsync(cancellationToken);
+
+    /// <summary>The next frame to go down, in order; last the acknowledgements that waited for one.</summary>
+    public bool TryTake([MaybeNullWhen(false)] out AgentFrame frame)
+    {
+        if (_down.Reader.TryRead(out frame)) return true;
+        lock (_gate) return _acks.TryDequeue(out frame);
+    }
+
+    /// <summary>Cancelled when the link is to end; then <see cref="CloseReason"/> says why.</summary>
+    public CancellationToken Closed { get; }
+
+    /// <summary>Why the link is to end.</summary>
+    public string CloseReason { get; private set; } = "closed";
+
+    /// <inheritdoc/>
+    public Task Send(SessionFrame frame)
+    {
+        Queue(frame);
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Ends the link in a moment, unless somebody does who knows more: who replaced a channel tells it at the same time.</summary>
+    public async Task CloseSoon(string reason)
+    {
+        try
+        {
+            await Task.Delay(ReasonTime, _time, Closed);
+            await Close(reason);
+        }
+        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
+        {
+            // It has a reason.
+        }
+    }
+
+    /// <inheritdoc/>
+    public Task Close(string reason)
+    {
+        if (Closed.IsCancellationRequested) return Task.CompletedTask;
+        CloseReason = reason;
+        return Volatile.Read(ref _disposed) == 1 ? Task.CompletedTask : _closed.CancelAsync();
+    }
+
+    /// <summary>Whether so many frames could not be read that the channel is to end.</summary>
+    public bool HasTooManyFaults => Volatile.Read(ref _faults) > MaxFaults;
+
+    /// <summary>Takes frames that came in together; waits while too many are unreported.</summary>
+    public async ValueTask Accept(IReadOnlyList<SessionFrame> frames)
+    {
+        // In pieces that fit: a larger one would wait for room that it takes itself.
+        foreach (var some in frames.Chunk(UpLimit)) await Enqueue(some);
+    }
+
+    private async ValueTask Enqueue(SessionFrame[] frames)
+    {
+        foreach (var frame in frames) await _room.WaitAsync(Closed);
+        var redacted = new List<SessionFrame>(frames.Length);
+        lock (_redaction)
+            foreach (var frame in frames) redacted.Add(_redaction.Pass(frame));
+        List<SessionId>? idle = null;
+        lock (_gate)
+        {
+            foreach (var frame in redacted)
+            {
+                if (!_queues.TryGetValue(frame.SessionId, out var queue))
+                {
+                    _queues[frame.SessionId] = queue = new Queue<SessionFrame>();
+                    (idle ??= []).Add(frame.SessionId);
+                }
+
+                queue.Enqueue(frame);
+            }
+        }
+
+        foreach (var session in idle ?? []) _ = Pump(session);
+    }
+
+    /// <summary>Answers a frame that could not be read.</summary>
+    public void Refuse(string? messageId, FrameFault fault)
+    {
+        Interlocked.Increment(ref _faults);
+        Refused(Worker.Value, fault.ToString());
+        Queue(new AckFrame { MessageId = messageId, Code = "malformed_frame", Path = fault.Path, Expected = fault.Expected });
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        if (Interlocked.Exchange(ref _disposed, 1) == 1) return;
+        _ackTimer.Dispose();
+        lock (_redaction) _redaction.Dispose();
+        _closed.Cancel();
+        _closed.Dispose();
+    }
+
+    private async Task Pump(SessionId session)
+    {
+        while (Next(session) is { } batch)
+        {
+            try
+            {
+                var receipts = await Report(session, batch);
+                if (receipts.IsDefault) return;
+                Acknowledge(session, batch, receipts);
+            }
+            catch (OperationCanceledException) when (Closed.IsCancellationRequested)
+            {
+                return;
+            }
+            catch (Exception e)
+            {
+                // A cancelled call too: if the pump ended while the channel lives, nothing would report this session's frames any more.
+                ReportFailed(e, Worker.Value, session.Value);
+                foreach (var frame in batch) Queue(new AckFrame { MessageId = frame.MessageId, Code = "internal_error" });
+            }
+            finally
+            {
+                _room.Release(batch.Length);
+            }
+        }
+    }
+
+    // The queue stays in the dictionary while its pump runs: frames that come meanwhile find it there and start no other.
+    private ImmutableArray<SessionFrame>? Next(SessionId session)
+    {
+        lock (_gate)
+        {
+            var queue = _queues[session];
+            if (queue.Count == 0)
+            {
+                _queues.Remove(session);
+                return null;
+            }
+
+            var batch = ImmutableArray.CreateBuilder<SessionFrame>(Math.Min(queue.Count, MaxBatch));
+            while (batch.Count < batch.Capacity) batch.Add(queue.Dequeue());
+            return batch.MoveToImmutable();
+        }
+    }
+
+    private void Acknowledge(SessionId session, ImmutableArray<SessionFrame> batch, ImmutableArray<FrameReceipt> receipts)
+    {
+        Dictionary<(int Step, int Attempt, bool IsRollback), long>? outputs = null;
+        for (var i = 0; i < batch.Length; i++)
+        {
+            if (batch[i] is StepOutputFrame output && (receipts[i].Accepted || receipts[i].AckedStreamSeq > 0))
+            {
+                outputs ??= [];
+                var run = (output.StepNumber, output.Attempt, output.IsRollback);
+                outputs[run] = Math.Max(outputs.GetValueOrDefault(run), receipts[i].AckedStreamSeq);
+            }
+            else if (receipts[i].Accepted)
+            {
+                QueueAck(new AckFrame { MessageId = batch[i].MessageId });
+            }
+            else
+            {
+                Queue(new AckFrame { MessageId = batch[i].MessageId, Code = receipts[i].Code ?? "stale_assignment" });
+            }
+        }
+
+        foreach (var (run, sequence) in outputs ?? [])
+            Queue(
+                new OutputAckFrame
+                {
+                    SessionId = session,
+                    StepNumber = run.Step,
+                    StreamSeq = sequence,
+                    Attempt = run.Attempt,
+                    IsRollback = run.IsRollback,
+                }
+            );
+    }
+
+    /// <summary>Nobody waits for a plain acknowledgement: it goes with the next frame, most often the next command, or a moment later.</summary>
+    private void QueueAck(AckFrame ack)
+    {
+        bool isFull;
+        lock (_gate)
+        {
+            _acks.Enqueue(ack);
+            if (!_isAckTimerSet) SetAckTimer();
+            isFull = _acks.Count >= MaxWaitingAcks;
+        }
+
+        if (isFull) SendAcks();
+    }
+
+    // One acknowledgement in the channel is enough to wake the wire, which then takes the others along.
+    private void SendAcks()
+    {
+        lock (_gate)
+        {
+            _isAckTimerSet = false;
+            if (!_acks.TryDequeue(out var ack)) return;
+            Queue(ack);
+            if (_acks.Count > 0) SetAckTimer();
+        }
+    }
+
+    private void SetAckTimer() => _isAckTimerSet = Volatile.Read(ref _disposed) == 0 && _ackTimer.Change(AckDelay, Timeout.InfiniteTimeSpan);
+
+    private void Queue(AgentFrame frame)
+    {
+        if (!_down.Writer.TryWrite(frame)) _ = Close(ChannelEnds.Full);
+    }
+}

@@ -1,0 +1,98 @@
+using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.Application.Hosts.Certificates;
+using Cavra.Actors.Application.Workers;
+using Cavra.Actors.Credentials.Vault;
+using Cavra.Actors.Domain.Workers;
+using Cavra.Actors.Installation.Files;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Redaction;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Assignments;
+using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.WorkerAgent.Hosting;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Cavra.Actors.WorkerGateway;
+
+/// <summary>
+/// The engine inside the host: runs the sessions that start while <c>worker_orchestration.enabled</c> is off, in the same sandbox and with the same
+/// frames as a worker. A machine that cannot sandbox has none, and says so; those sessions wait then, and <c>why</c> explains.
+/// </summary>
+internal sealed partial class InProcessEngine(
+    AgentClients clients, CredentialLeases leases, LoginCertifier certifier,
+    SessionFiles files, EngineHost host, WorkerTiming timing, RedactionRules redaction, IConfiguration configuration,
+    PolicyDataSource policy, TimeProvider time, ILoggerFactory loggers) : BackgroundService
+{
+    /// <summary>The engine's name among workers; no certificate may carry it. Each host of a cluster has an engine of its own.</summary>
+    private readonly string _name = host.Name == DataDirectory.DefaultHost ? "in-process" : "in-process-" + host.Name;
+
+    private const int Concurrency = 256;
+    private readonly ILogger _logger = loggers.CreateLogger<InProcessEngine>();
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        try
+        {
+            var server = new InProcessServer(
+                EngineKind.InsideHost, clients.OfEngine(_name), leases, certifier, files, timing, redaction, time, _logger);
+            await using var agent = await Agent.Start(
+                Options(),
+                server,
+                new EvaluatedPolicy(policy),
+                time,
+                loggers
+            );
+            Started(string.Join(',', agent.Profiles));
+            await agent.Completion.WaitAsync(stoppingToken);
+        }
+        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+        {
+            // The host stops: what runs is killed and reported as unknown by the next start.
+        }
+        catch (Exception e) when (e is AgentStartException or AgentServerException)
+        {
+            NotStarted(e.Message);
+        }
+    }
+
+    // A host whose workers have the secret to log in with, and which has none itself, is no fault: only the engine's steps get nothing from Vault.
+    private VaultOptions? Vault()
+    {
+        try
+        {
+            return VaultOptions.Read(name => configuration["VAULT:" + name]);
+        }
+        catch (VaultSettingException e)
+        {
+            WithoutVault(e.Message);
+            return null;
+        }
+    }
+
+    private AgentOptions Options() =>
+        new()
+        {
+            Name = _name,
+            DataFolder = Path.Combine(host.Data.Worker(_name), "data"),
+            Capabilities = ["shell", "postgres", "openssl"],
+            Environments = [TargetEnvironment.Dev, TargetEnvironment.Staging, TargetEnvironment.Prod],
+            MaxConcurrency = Concurrency,
+            Redaction = redaction,
+            MacAssumed = configuration["SANDBOX:MAC"] == "available",
+            Vault = Vault(),
+            StepUserId = int.TryParse(configuration["SANDBOX:UID"], NumberStyles.None, CultureInfo.InvariantCulture, out var user)
+                ? user
+                : AgentOptions.Default.StepUserId,
+            NetworkAllow = configuration["SANDBOX:NETWORK_ALLOW"] ?? "",
+            PrivatePaths =
+            [
+                .. host.Data.PrivatePaths,
+                .. host.SecretFiles,
+                .. VaultOptions.ListSecretFiles(name => configuration["VAULT:" + name], Environment.GetEnvironmentVariable).Select(Path.GetFullPath),
+            ],
+            NoopExecutor = host.IsDevelopment && bool.TryParse(configuration["BENCH_NOOP_EXECUTOR"], out var noop) && noop,
+        };
+}

@@ -1,0 +1,213 @@
+using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.Application.Hosts.Certificates;
+using Cavra.Actors.Application.Operations;
+using Cavra.Actors.Application.Workers;
+using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Leases;
+using Cavra.Actors.Domain.Workers;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Redaction;
+using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.Workers;
+using Cavra.Actors.Workers.Channel;
+using Microsoft.Extensions.Logging;
+
+namespace Cavra.Actors.WorkerGateway;
+
+/// <summary>
+/// The orchestrator as an engine sees it whose process calls the grains itself: the same frames and the same link as over the agent port, without a
+/// wire.
+/// </summary>
+internal sealed class InProcessServer(
+    EngineKind kind,
+    AgentClient client,
+    CredentialLeases leases,
+    LoginCertifier certifier,
+    SessionFiles files,
+    WorkerTiming timing,
+    RedactionRules redaction,
+    TimeProvider time,
+    ILogger logger
+) : IAgentServer
+{
+    private AgentClient Client => client;
+
+    private IAgentPort Grain => client.Port;
+
+    /// <inheritdoc/>
+    public string Description => kind.Server;
+
+    /// <inheritdoc/>
+    public async Task<AgentTiming> Register(AgentRegistration registration, CancellationToken cancellationToken)
+    {
+        var own = registration with { WorkerId = client.Worker.Value, InProcess = kind.IsInsideHost, CertificateKey = kind.Key, Tenants = [] };
+        Refuse(await Call(() => Grain.Register(own)));
+        // The sessions of an engine inside the host do not go to others.
+        return new AgentTiming(timing.Heartbeat, timing.OfflineAfter, kind.IsInsideHost ? null : timing.FailoverGrace);
+    }
+
+    /// <inheritdoc/>
+    public Task<HeartbeatReply> Heartbeat(AgentHeartbeat heartbeat, CancellationToken cancellationToken) => Call(() => Grain.Heartbeat(heartbeat));
+
+    /// <inheritdoc/>
+    public async Task<IAgentLink> Connect(CancellationToken cancellationToken)
+    {
+        var link = new AgentLink(client, Guid.NewGuid().ToString("N"), time, redaction, logger);
+        var reference = client.Refer(link);
+        try
+        {
+            Refuse(await Call(() => Grain.OpenChannel(link.ChannelId, reference, kind.Transport)));
+            _ = Ping(link);
+            return new Ends(this, link, reference);
+        }
+        catch
+        {
+            client.Release(reference);
+            link.Dispose();
+            throw;
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task<GrantedLeases> LeaseCredentials(CredentialRun run, CancellationToken cancellationToken)
+    {
+        var (granted, refusal) = await Call(() => leases.Lease(client.Worker, run, null));
+        return granted ?? throw new AgentServerException(refusal!.Code, refusal.Detail);
+    }
+
+    /// <inheritdoc/>
+    public Task NoteLeases(CredentialRun run, ImmutableArray<LeaseNote> notes, CancellationToken cancellationToken) => Call(async () =>
+    {
+        await leases.Note(client.Worker, run, notes);
+        return true;
+    });
+
+    /// <inheritdoc/>
+    public async Task<ImmutableArray<string>> CertifyLogin(CertificateRequest request, CancellationToken cancellationToken)
+    {
+        var (lines, refusal) = await Call(() => certifier.Certify(client.Worker, request));
+        return refusal is null ? lines : throw new AgentServerException(refusal.Code, refusal.Detail);
+    }
+
+    /// <inheritdoc/>
+    public async Task<byte[]> LoadFile(SessionId session, string sha256, CancellationToken cancellationToken) =>
+        await Call(() => files.Load(client, session, sha256, cancellationToken))
+        ?? throw new AgentServerException("not_found", "the session has no such file");
+
+    /// <inheritdoc/>
+    public async Task<KeptFileRoom> RoomForFiles(SessionId session, CancellationToken cancellationToken)
+    {
+        var (bytes, limit, refusal) = await Call(() => files.Room(client, session, cancellationToken));
+        return refusal is null ? new(bytes, limit) : throw new AgentServerException(refusal.Code, refusal.Detail);
+    }
+
+    /// <inheritdoc/>
+    public async Task<KeptFileStand> KeepFile(SessionId session, KeptFilePiece piece, CancellationToken cancellationToken)
+    {
+        var chunk = new KeptFileChunk(piece.Sha256, piece.Size, piece.Offset, piece.Content);
+        var (stand, refusal) = await Call(() => files.Keep(client, session, chunk, cancellationToken));
+        return stand ?? throw new AgentServerException(refusal!.Code, refusal.Detail);
+    }
+
+    /// <inheritdoc/>
+    public async Task Drain(CancellationToken cancellationToken) =>
+        Refuse(await Call(() => Grain.Drain(Actor.Worker(client.Worker, new TenantId("*")), "the host stops")));
+
+    /// <inheritdoc/>
+    public async Task<bool> Unregister(CancellationToken cancellationToken) => (await Call(Grain.Unregister)).Refusal is null;
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    private async Task Ping(AgentLink link)
+    {
+        using var tick = new PeriodicTimer(timing.Ping, time);
+        var roundTrip = 0;
+        try
+        {
+            while (await tick.WaitForNextTickAsync(link.Closed))
+            {
+                var asked = time.GetTimestamp();
+                await link.ReportAliveAsync(roundTrip);
+                if (!kind.IsInsideHost) roundTrip = (int)time.GetElapsedTime(asked).TotalMilliseconds;
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // The channel has ended.
+        }
+    }
+
+    private static void Refuse(WorkerReply reply)
+    {
+        if (reply.Refusal is { } refusal) throw new AgentServerException(refusal.Code, refusal.Detail);
+    }
+
+    private static async Task<T> Call<T>(Func<Task<T>> call)
+    {
+        try
+        {
+            return await call();
+        }
+        catch (Exception e) when (Outage.Is(e))
+        {
+            throw new AgentServerException("unreachable", e.Message, e);
+        }
+    }
+
+    /// <summary>The agent's end of the link.</summary>
+    private sealed class Ends(InProcessServer server, AgentLink link, IAgentChannel reference) : IAgentLink
+    {
+        private const int LargestBatch = 64;
+        private int _ended;
+
+        public async ValueTask Send(IReadOnlyList<AgentFrame> frames, CancellationToken cancellationToken)
+        {
+            if (link.Closed.IsCancellationRequested) throw new AgentServerException("unreachable", link.CloseReason);
+            var accepted = new List<SessionFrame>(frames.Count);
+            foreach (var frame in frames)
+            {
+                if (FrameCheck.Fault(frame) is { } fault) link.Refuse(frame.MessageId, fault);
+                else if (FrameCheck.Clean(frame) is SessionFrame session) accepted.Add(session);
+            }
+
+            await link.Accept(accepted);
+        }
+
+        public async ValueTask<ImmutableArray<AgentFrame>> Receive(CancellationToken cancellationToken)
+        {
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, link.Closed);
+            try
+            {
+                if (!await link.WaitToSend(either.Token)) return [];
+            }
+            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+            {
+                return [];
+            }
+
+            var frames = ImmutableArray.CreateBuilder<AgentFrame>();
+            while (frames.Count < LargestBatch && link.TryTake(out var frame)) frames.Add(frame);
+            return frames.DrainToImmutable();
+        }
+
+        public async ValueTask DisposeAsync()
+        {
+            // The agent ends a link to wake its receiver, and again when it leaves it; Orleans lets a reference go once.
+            if (Interlocked.Exchange(ref _ended, 1) != 0) return;
+            try
+            {
+                await server.Grain.CloseChannel(link.ChannelId, link.CloseReason);
+            }
+            catch (Exception e) when (Outage.Is(e))
+            {
+                // The grains have stopped before the engine; nobody needs to hear of it.
+            }
+
+            server.Client.Release(reference);
+            link.Dispose();
+        }
+    }
+}
