@@ -1,0 +1,41 @@
+using System.Xml.Linq;
+
+namespace Cavra.Actors.Contracts.Architecture;
+
+/// <summary>The packages and projects that the design requires (docs/internals/architecture.md).</summary>
+public class DesignTests
+{
+    [Theory]
+    [InlineData("Microsoft.Orleans.Server", "src/Silo", ".AddOrleans(")]
+    [InlineData("Microsoft.Orleans.Persistence.AdoNet", "src/Silo", ".AddAdoNetGrainStorage(")]
+    [InlineData("Microsoft.Orleans.Streaming", "src/Silo", ".AddPersistentStreams(")]
+    [InlineData("Microsoft.Orleans.Clustering.Redis", "src/Silo", ".UseRedisClustering(")]
+    [InlineData("VaultSharp", "src/Infrastructure/VaultIntegration", "new VaultSharpClient(")]
+    [InlineData("OpenTelemetry.Extensions.Hosting", "src/Infrastructure/Telemetry", ".AddOpenTelemetry(")]
+    [InlineData("Serilog", "src/Infrastructure/Telemetry", "new LoggerConfiguration(")]
+    [InlineData("Microsoft.Orleans.TestingHost", "tests/Cluster.Tests", "TestClusterBuilder(")]
+    [InlineData("xunit.v3.mtp-off", "tests/Cluster.Tests", "[Fact]")]
+    public void RequiredPackage_IsReferencedAndUsed(string package, string folder, string usage)
+    {
+        string[] buildFiles = [.. SourceTree.Files("src", "*.csproj"), .. SourceTree.Files(folder, "*.csproj"), "Directory.Build.targets"];
+
+        buildFiles.SelectMany(file => Load(file).Descendants("PackageReference")).Select(e => e.Attribute("Include")?.Value).ShouldContain(package);
+        SourceTree.Mentions(SourceTree.Files(folder), usage).ShouldNotBeEmpty($"{folder} must use {package}");
+    }
+
+    [Theory]
+    [InlineData("Silo")]
+    [InlineData("ApiHost")]
+    [InlineData("WorkerAgent")]
+    public void ServerProject_IsAProgram(string project) => SourceTree.Files($"src/{project}").ShouldContain($"src/{project}/Program.cs");
+
+    /// <summary>Endpoints call a grain or an application service to change state; the service writes the audit entry with the change.</summary>
+    [Fact]
+    public void Endpoints_DoNotWriteDomainStateThemselves() =>
+        SourceTree.Mentions(
+            SourceTree.Files("src/ApiHost/Endpoints"),
+            "ICredentialStore", "SealedValues ", "ICheckpoints", "SignedZip", "proposals.Add(", "proposals.Decide(", "comments.Add(",
+            "investigations.Add(", "investigations.Change(", "store.Hold(", "store.Lift(").ShouldBeEmpty();
+
+    private static XDocument Load(string file) => XDocument.Load(Path.Combine(SourceTree.Root, file));
+}
