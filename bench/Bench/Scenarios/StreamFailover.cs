@@ -10,7 +10,7 @@ namespace Cavra.Actors.Bench.Scenarios;
 
 /// <summary>
 /// <c>streams</c>: in a cluster with an open change feed, counts the database accesses that streams make for followed runs and at rest. Then it kills
-/// each silo in turn while hosts are being added, and measures how late the feed reports them.
+/// each silo in turn while accounts are being added, and measures how late the feed reports them.
 /// </summary>
 internal sealed class StreamFailover : IScenario
 {
@@ -63,32 +63,31 @@ internal sealed class StreamFailover : IScenario
     private async Task MeasureKillAsync(
         BenchContext context, RunningCluster cluster, HttpClient admin, string silo, CancellationToken cancellationToken)
     {
-        var storedAt = await AddHostsAsync(admin, $"before-{silo}", TimeSpan.FromSeconds(2), cancellationToken);
+        var storedAt = await AddAccountsAsync(admin, $"before-{silo}", TimeSpan.FromSeconds(2), cancellationToken);
         var pid = cluster.Pid(silo);
         RunningInstallation.Signal(pid, "KILL");
-        storedAt.AddRange(await AddHostsAsync(admin, $"after-{silo}", FailoverWindow, cancellationToken));
+        storedAt.AddRange(await AddAccountsAsync(admin, $"after-{silo}", FailoverWindow, cancellationToken));
         await Task.Delay(DeliveryTimeout, cancellationToken);
 
-        var delays = storedAt.Where(host => _receivedAt.ContainsKey(host.Name))
-            .Select(host => Stopwatch.GetElapsedTime(host.At, _receivedAt[host.Name]).TotalSeconds).ToList();
+        var delays = storedAt.Where(change => _receivedAt.ContainsKey(change.Name))
+            .Select(change => Stopwatch.GetElapsedTime(change.At, _receivedAt[change.Name]).TotalSeconds).ToList();
         var (longest, lost) = (delays.DefaultIfEmpty(double.NaN).Max(), storedAt.Count - delays.Count);
         context.Add(Name, $"kill -9 {silo}: longest delay of {storedAt.Count} changes", longest, "s", "<= 3", longest <= 3);
         context.Add(Name, $"kill -9 {silo}: changes lost", lost, "", "0", lost == 0);
         await cluster.RunsAgain(silo, pid);
     }
 
-    /// <summary>Adding a host calls no grain, so it goes on while a silo is down.</summary>
-    private static async Task<List<(string Name, long At)>> AddHostsAsync(
+    /// <summary>Adding an account calls no grain, so it goes on while a silo is down.</summary>
+    private static async Task<List<(string Name, long At)>> AddAccountsAsync(
         HttpClient admin, string prefix, TimeSpan duration, CancellationToken cancellationToken)
     {
-        string[] keys = ["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIPkU0MJMOgCg4N5TgpJguJ7ZQe9GMtAymc/2Se4eU/kc"];
-        var host = new { address = "127.0.0.1", user = "deploy", environment = "dev", key_credential = "cred-bench", host_keys = keys };
+        var account = new { kind = "account" };
         List<(string, long)> storedAt = [];
         using var tick = new PeriodicTimer(ChangeInterval);
         for (var clock = Stopwatch.StartNew(); clock.Elapsed < duration; await tick.WaitForNextTickAsync(cancellationToken))
         {
             var name = $"{prefix}-{storedAt.Count}";
-            using var answer = await admin.PutAsJsonAsync(new Uri($"/api/v1/hosts/{name}", UriKind.Relative), host, cancellationToken);
+            using var answer = await admin.PutAsJsonAsync(new Uri($"/api/v1/accounts/{name}", UriKind.Relative), account, cancellationToken);
             answer.EnsureSuccessStatusCode();
             storedAt.Add((name, Stopwatch.GetTimestamp()));
         }
