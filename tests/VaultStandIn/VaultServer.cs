@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.VaultStandIn;
 
 /// <summary>
-/// Stands in for HashiCorp Vault: a real server on loopback that speaks the part of its HTTP API that the product uses, with Vault's status codes,
-/// shapes and audit log (values hashed). It is no Vault: nothing is sealed, policies are a list of path prefixes.
+/// A stand-in for Vault, only for what one real Vault cannot show: virtual time, injected faults, standby redirects and a stalled revocation queue.
+/// Every other test uses <c>RealVault</c>.
 /// </summary>
 public sealed class VaultServer : IAsyncDisposable
 {
@@ -21,15 +21,11 @@ public sealed class VaultServer : IAsyncDisposable
     private readonly Dictionary<string, JsonObject> _kv = new(StringComparer.Ordinal);
     private readonly Lock _gate = new();
     private readonly TimeProvider _time;
-    private readonly SshEngine _ssh;
     private int _number;
 
-    private VaultServer(WebApplication app, string folder, TimeProvider time) =>
-        (_app, Audit, _time, _ssh) = (app, new AuditDevice(Path.Combine(folder, "vault_audit.log")), time, new SshEngine(folder));
+    private VaultServer(WebApplication app, TimeProvider time) => (_app, _time) = (app, time);
 
     public Uri Address { get; private set; } = null!;
-
-    public AuditDevice Audit { get; }
 
     /// <summary>Live tokens by their value.</summary>
     public ConcurrentDictionary<string, Token> Tokens { get; } = new(StringComparer.Ordinal);
@@ -37,17 +33,8 @@ public sealed class VaultServer : IAsyncDisposable
     /// <summary>Live leases by id.</summary>
     public ConcurrentDictionary<string, Lease> Leases { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Every password that the database engine made.</summary>
-    public ConcurrentBag<string> Passwords { get; } = [];
-
-    /// <summary>Every token that was ever given.</summary>
-    public ConcurrentBag<string> Issued { get; } = [];
-
     /// <summary>What was asked for, in order: <c>GET secret/data/app</c>.</summary>
     public ConcurrentQueue<string> Calls { get; } = new();
-
-    /// <summary>The <c>traceparent</c> of each call that had one.</summary>
-    public ConcurrentQueue<string> Traces { get; } = new();
 
     /// <summary>default_ttl of the database role.</summary>
     public int DatabaseTtlS { get; set; } = 300;
@@ -70,12 +57,6 @@ public sealed class VaultServer : IAsyncDisposable
     /// </summary>
     public bool MayRevokeLeases { get; set; }
 
-    /// <summary>Whether the role gives batch tokens. They have an empty accessor, and no life in Vault that could be ended.</summary>
-    public bool GivesBatchTokens { get; set; }
-
-    /// <summary>Answers 503, as a sealed Vault does.</summary>
-    public bool Sealed { get; set; }
-
     /// <summary>Answers this instead, when it is set: a hook for faults. Null goes on.</summary>
     public Func<string, int?>? Fault { get; set; }
 
@@ -86,13 +67,13 @@ public sealed class VaultServer : IAsyncDisposable
     public ConcurrentDictionary<string, int> Renewals { get; } = new(StringComparer.Ordinal);
 
     /// <param name="time">By which leases end.</param>
-    public static async Task<VaultServer> Start(string folder, TimeProvider? time = null)
+    public static async Task<VaultServer> Start(TimeProvider? time = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         var app = builder.Build();
-        var vault = new VaultServer(app, folder, time ?? TimeProvider.System);
+        var vault = new VaultServer(app, time ?? TimeProvider.System);
         app.Run(vault.Serve);
         await app.StartAsync();
         vault.Address = new Uri(app.Urls.Single());
@@ -128,13 +109,8 @@ public sealed class VaultServer : IAsyncDisposable
                 ? (JsonObject)(await JsonNode.ParseAsync(http.Request.Body))!
                 : null;
         var token = http.Request.Headers["X-Vault-Token"].FirstOrDefault();
-        if (http.Request.Headers.TraceParent.FirstOrDefault() is { } trace) Traces.Enqueue(trace);
-        var request = new Request(Guid.NewGuid().ToString(), http.Request.Method, path, token, Tokens.GetValueOrDefault(token ?? "")?.Accessor, body);
-        var (status, answer) =
-            Fault?.Invoke(call) is { } fault ? (fault, Errors(FaultReason))
-            : Sealed && path != "sys/health" ? (503, Errors("Vault is sealed"))
-            : Route(request);
-        Audit.Write(request, status, answer);
+        var request = new Request(Guid.NewGuid().ToString(), http.Request.Method, path, token, body);
+        var (status, answer) = Fault?.Invoke(call) is { } fault ? (fault, Errors(FaultReason)) : Route(request);
         http.Response.StatusCode = status;
         if (answer is null)
             return;
@@ -146,18 +122,6 @@ public sealed class VaultServer : IAsyncDisposable
     {
         switch (request.Method, request.Path)
         {
-            case ("GET", "sys/health"):
-                return (
-                    Sealed ? 503 : 200,
-                    new JsonObject
-                    {
-                        ["initialized"] = true,
-                        ["sealed"] = Sealed,
-                        ["standby"] = false,
-                        ["version"] = "1.20.0",
-                        ["cluster_name"] = "stand-in",
-                    }
-                );
             case ("POST", "auth/approle/login"):
                 return Text(request, "role_id") == RoleId && Text(request, "secret_id") == SecretId
                     ? Login(request)
@@ -190,17 +154,8 @@ public sealed class VaultServer : IAsyncDisposable
             case ("POST", "auth/token/revoke-self"):
                 End(token);
                 return (204, null);
-            case ("POST", "auth/token/revoke-accessor"):
-                if (Tokens.Values.FirstOrDefault(t => t.Accessor == Text(request, "accessor")) is not { } other)
-                    return (200, Answer(request));
-                End(other);
-                return (204, null);
         }
 
-        if (request is { Method: "POST", Body: { } asked } && request.Path.StartsWith("ssh/sign/", StringComparison.Ordinal))
-            return (200, Answer(request, data: _ssh.Sign(asked)));
-        if (request is { Method: "GET", Path: "ssh/config/ca" })
-            return (200, Answer(request, data: new JsonObject { ["public_key"] = _ssh.PublicKey() }));
         if (request.Method == "GET" && request.Path.Split('/', 3) is ["secret", "data", var name])
             return Kv(request, name);
         return request.Method == "GET" && request.Path.Split('/') is ["database", "creds", var role]
@@ -212,10 +167,7 @@ public sealed class VaultServer : IAsyncDisposable
     {
         var token = new Token($"hvs.planted{Guid.NewGuid():N}", Guid.NewGuid().ToString("N"));
         Tokens[token.Value] = token;
-        Issued.Add(token.Value);
-        var auth = Auth(token, TokenTtlS);
-        if (GivesBatchTokens) (auth["accessor"], auth["token_type"], auth["renewable"]) = ("", "batch", false);
-        return (200, Answer(request, auth: auth));
+        return (200, Answer(request, auth: Auth(token, TokenTtlS)));
     }
 
     private (int Status, JsonObject? Answer) Kv(Request request, string name)
@@ -249,7 +201,6 @@ public sealed class VaultServer : IAsyncDisposable
         var lease = new Lease(id, $"v-approle-{role}-{Interlocked.Increment(ref _number)}", token.Accessor, now, now.AddSeconds(length));
         var password = $"planted-A1-{Guid.NewGuid():N}";
         Leases[lease.Id] = lease;
-        Passwords.Add(password);
         return (200, Answer(request, new JsonObject { ["username"] = lease.User, ["password"] = password }, lease.Id, length));
     }
 
@@ -315,8 +266,8 @@ public sealed class VaultServer : IAsyncDisposable
         request.Body?[name] is JsonValue value && value.GetValueKind() == JsonValueKind.String ? value.GetValue<string>() : null;
 }
 
-/// <summary>A request as the audit log tells it.</summary>
-public sealed record Request(string Id, string Method, string Path, string? Token, string? Accessor, JsonObject? Body);
+/// <summary>A request.</summary>
+public sealed record Request(string Id, string Method, string Path, string? Token, JsonObject? Body);
 
 /// <summary>A live token.</summary>
 public sealed record Token(string Value, string Accessor);

@@ -93,7 +93,7 @@ groups:
         expr: max(credential_lease_gaps) > 0
         labels: {severity: ticket}
         annotations:
-          summary: '{{ $value }} lease(s) of credentials ran out and nobody proved that they were given back'
+          summary: '{{ $value }} credential lease(s) could not be confirmed as revoked'
           runbook_url: docs/guides/incidents.md#cavraleasegap
       - alert: CavraCertificateEnds
         # cert-manager renews when a third of the life is left: at a fifth that has failed.

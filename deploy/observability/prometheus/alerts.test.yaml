@@ -206,7 +206,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket}
             exp_annotations:
-              summary: '1 lease(s) of credentials ran out and nobody proved that they were given back'
+              summary: '1 credential lease(s) could not be confirmed as revoked'
               runbook_url: docs/guides/incidents.md#cavraleasegap
   - name: CavraNotificationsStuck
     interval: 1m

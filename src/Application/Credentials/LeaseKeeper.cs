@@ -1,5 +1,6 @@
 using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Vault;
 using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Application.Credentials;
@@ -28,11 +29,16 @@ public sealed partial class LeaseKeeper(
         var now = Time.GetUtcNow();
         foreach (var left in await ledger.Left(now - Grace, now, cancellationToken))
         {
-            if (left.VaultAccessor is not null && await revoker.Revoke(left, cancellationToken) is { } state)
-                await End(left, state, state == LeaseState.Revoked ? "revoked at Vault by the host; the worker had not"
+            using var correlation = VaultCorrelation.BeginStep(
+                left.SessionId.Value, left.StepNumber, left.Attempt, ("lease", left.LeaseId), ("purpose", "cleanup"));
+            var (state, problem) = left.VaultAccessor is null ? default : await revoker.Revoke(left, cancellationToken);
+            if (state is not null)
+                await End(left, state.Value, state == LeaseState.Revoked ? "revoked at Vault by the host; the worker had not"
                     : "the host had Vault end the worker's token; its leases end in Vault's own time");
-            else if (left.ExpiresAt <= now)
-                await End(left, LeaseState.Expired, left.Detail ?? "nobody proved that it was given back");
+            else if (left.GetAbandonTime() <= now)
+                await End(left, LeaseState.Expired, problem ?? left.Detail ?? "nobody proved that it was given back");
+            else if (problem is not null && problem != left.Detail)
+                await ledger.Note(left.WorkerId, new LeaseNote { LeaseId = left.LeaseId, News = LeaseChange.Unproven, Detail = problem }, now);
         }
     }
 

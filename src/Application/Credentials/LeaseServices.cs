@@ -9,10 +9,12 @@ public static class LeaseServices
     public static IServiceCollection AddCredentialLeases(this IServiceCollection services) =>
         services.AddSingleton<LeaseMetrics>().AddSingleton<CredentialLeases>();
 
-    /// <summary>Adds what ends leases that nobody holds any more.</summary>
+    /// <summary>Adds what ends leases that nobody holds any more, and what reports on leases and Vault.</summary>
     public static IServiceCollection AddLeaseKeeper(this IServiceCollection services) => services
         .AddServerVault()
         .AddSingleton<VaultRevoker>()
+        .AddSingleton<RunLeaseGaps>()
+        .AddSingleton<VaultPreflight>()
         .AddSingleton<LeaseKeeper>()
         .AddHostedService(s => s.GetRequiredService<LeaseKeeper>());
 }

@@ -10,25 +10,36 @@ namespace Cavra.Actors.Application.Credentials;
 public sealed partial class VaultRevoker(ServerVault vault, ILogger<VaultRevoker> log)
 {
     /// <summary>Ends a lease and the token that it was taken with.</summary>
-    /// <returns>What is known of it then; null when the host may not or Vault did not: only time ends it.</returns>
-    public async Task<LeaseState?> Revoke(CredentialLease left, CancellationToken cancellationToken)
+    /// <returns>The lease's new state, or why Vault did not revoke it. Both are null if the server may not revoke leases.</returns>
+    public async Task<(LeaseState? State, string? Problem)> Revoke(CredentialLease left, CancellationToken cancellationToken)
     {
-        if (vault.Revoker is not { } identity) return null;
+        if (vault.Revoker is not { } identity) return (null, null);
         try
         {
-            return await identity.RunAsync(session => RevokeAsync(session, left, cancellationToken), cancellationToken);
+            return (await identity.RunAsync(session => RevokeAsync(session, left, cancellationToken), cancellationToken), null);
         }
         catch (VaultException e)
         {
             LogNotRevoked(e.Message);
-            return null;
+            return (null, e.Message);
         }
     }
 
     private static async Task<LeaseState> RevokeAsync(VaultSession session, CredentialLease left, CancellationToken cancellationToken)
     {
-        var isProven = left.Source == CredentialSource.VaultKv
-            || (left.VaultLeaseId is { } lease && await RevokeLease(session.Client, session.Token, lease, cancellationToken));
+        bool isProven;
+        try
+        {
+            isProven = left.Source == CredentialSource.VaultKv
+                || (left.VaultLeaseId is { } lease && await RevokeLease(session.Client, session.Token, lease, cancellationToken));
+        }
+        catch (VaultException e) when (e.Status is 400 or 500)
+        {
+            // A database user that cannot be dropped must not keep the lost worker's token valid.
+            await session.Client.RevokeAccessor(session.Token, left.VaultAccessor!, cancellationToken);
+            throw;
+        }
+
         await session.Client.RevokeAccessor(session.Token, left.VaultAccessor!, cancellationToken);
         return isProven ? LeaseState.Revoked : LeaseState.RevocationAsked;
     }

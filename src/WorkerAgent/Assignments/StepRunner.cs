@@ -153,6 +153,10 @@ internal sealed partial class StepRunner(
             };
             var end = await executor.Run(ready, new Observer(this, command, run), run.Stop.Token);
             treeGone = end.TreeGone;
+            await leased.End(treeGone);
+            // The step's own output shows only a failed login.
+            if (end.Outcome != StepOutcome.Succeeded && leased.DescribeExpiry() is { } expiry)
+                end = end with { Detail = end.Detail is null ? expiry : $"{end.Detail}: {expiry}" };
             return end with { CredentialIds = leased.Ids };
         }
         finally

@@ -1,7 +1,9 @@
+using System.Collections.Concurrent;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Leases;
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Vault;
+using Cavra.Actors.Identity;
 using Cavra.Actors.VaultIntegration;
 using Cavra.Actors.VaultIntegration.Logins;
 using Cavra.Actors.WorkerAgent.Channel;
@@ -13,20 +15,25 @@ namespace Cavra.Actors.WorkerAgent.Credentials;
 /// The leases of one run, from the grant to their proven end: fetches from Vault, renews while the step runs, revokes and wipes when it is over.
 /// Every change is told to the orchestrator's ledger, ids and times only.
 /// </summary>
-internal sealed partial class LeaseRenewer(CredentialRun run, GrantedLeases granted, IAgentServer server, VaultAuthenticator? vault,
-    TimeProvider time, ILogger log) : IDisposable
+internal sealed partial class LeaseRenewer(
+    WorkerId worker, CredentialRun run, GrantedLeases granted, IAgentServer server, VaultAuthenticator? vault, TimeProvider time, ILogger log)
+    : IDisposable
 {
     /// <summary>Longest lease; one that Vault makes longer is given back.</summary>
     internal const int LongestSeconds = 300;
 
-    private const int TellTries = 10;
-    private const string Asked = "Vault ended the token and ends its leases in its own time; with update on sys/leases/revoke the worker could " +
-        "have waited for the end";
+    private const string MaxTtlReached = "max_ttl of its role is shorter than the step";
     private const string Token = "the token";
     private readonly RenewalPlan _plan = new(time);
     private readonly CancellationTokenSource _over = new();
     private readonly Dictionary<string, VaultSecret> _secrets = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _lost = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string?> _requestIds = new(StringComparer.Ordinal);
+
+    // Leases that Vault renewed for less than was asked.
+    private readonly HashSet<string> _capped = new(StringComparer.Ordinal);
+
+    // Leases that expired during the step, each with the reason. The step's result reads it while End may still run.
+    private readonly ConcurrentDictionary<string, string> _expired = new(StringComparer.Ordinal);
     private VaultSession? _session;
     private bool _tokenEnded;
 
@@ -35,6 +42,11 @@ internal sealed partial class LeaseRenewer(CredentialRun run, GrantedLeases gran
     private Task _renewing = Task.CompletedTask;
 
     internal ImmutableArray<GrantedLease> Leases => granted.Items;
+
+    /// <summary>Which credential expired during the step and why, or null.</summary>
+    internal string? DescribeExpiry() => granted.Items.FirstOrDefault(lease => _expired.ContainsKey(lease.LeaseId)) is { } first
+        ? $"credential {first.CredentialId}: {_expired[first.LeaseId]}"
+        : null;
 
     /// <summary>The value of a lease.</summary>
     internal SecretBuffer Value(GrantedLease lease) => lease.Value ?? _secrets[lease.LeaseId].Value;
@@ -56,6 +68,7 @@ internal sealed partial class LeaseRenewer(CredentialRun run, GrantedLeases gran
             return;
         if (vault is null)
             throw new VaultException("the credential is in Vault and this worker knows none: set CAVRA_VAULT__ADDRESS and how to log in");
+        using var correlation = Correlate();
         var login = time.GetTimestamp();
         _session = await vault.LogInAsync(cancellationToken);
         // Its leases end with it.
@@ -63,43 +76,58 @@ internal sealed partial class LeaseRenewer(CredentialRun run, GrantedLeases gran
             _plan.Set(Token, login, _session.Token.TtlS);
         await server.NoteLeases(run, [.. wanted.Select(lease => Fetching(lease, _session.Token))], cancellationToken);
         var notes = ImmutableArray.CreateBuilder<LeaseNote>(wanted.Count);
-        foreach (var lease in wanted)
-        {
-            var started = time.GetTimestamp();
-            var secret = await Read(_session.Client, _session.Token, lease, cancellationToken);
-            _secrets[lease.LeaseId] = secret;
-            if (secret.LeaseS > LongestSeconds)
-                throw new VaultException(
-                    $"Vault gave {lease.CredentialId} for {secret.LeaseS} s, at most {LongestSeconds} s are allowed: set default_ttl and max_ttl " +
-                    "of its role to 5m; the lease was given back");
-            if (secret.LeaseId.Length > 0)
-                _plan.Set(lease.LeaseId, started, secret.LeaseS);
-            notes.Add(Note(lease, LeaseChange.Leased) with
-            {
-                TtlS = TtlOf(lease, secret),
-                VaultLeaseId = secret.LeaseId.Length > 0 ? secret.LeaseId : null,
-                VaultRequestId = secret.RequestId,
-                FetchMs = (int)time.GetElapsedTime(started).TotalMilliseconds,
-            });
-        }
-
+        foreach (var lease in wanted) notes.Add(await FetchLeaseAsync(lease, cancellationToken));
         await server.NoteLeases(run, notes.ToImmutable(), cancellationToken);
     }
 
-    private async Task<VaultSecret> Read(VaultClient from, VaultToken token, GrantedLease lease, CancellationToken cancellationToken)
+    private async Task<LeaseNote> FetchLeaseAsync(GrantedLease lease, CancellationToken cancellationToken)
     {
-        if (lease.Source == CredentialSource.VaultKv)
-            return await from.ReadKv(token, lease.VaultMount!, lease.VaultPath!, lease.VaultField!, cancellationToken);
+        using var correlation = Correlate(lease);
+        var started = time.GetTimestamp();
+        var secret = await ReadSecretAsync(lease, cancellationToken);
+        (_secrets[lease.LeaseId], _requestIds[lease.LeaseId]) = (secret, secret.RequestId);
+        if (secret.LeaseS > LongestSeconds)
+            throw new VaultException(
+                $"Vault gave {lease.CredentialId} for {secret.LeaseS} s, at most {LongestSeconds} s are allowed: set default_ttl of its role to " +
+                "5m or less, and max_ttl to at least the longest step");
+        var seconds = TtlOf(lease, secret);
+        if (secret.LeaseId.Length > 0)
+        {
+            _plan.Set(lease.LeaseId, started, secret.LeaseS);
+            // The database engine takes no ttl with a read. A renewal sets the new length, even a shorter one.
+            if (secret.LeaseS > lease.TtlS) seconds = await ShortenLeaseAsync(lease, cancellationToken);
+        }
+
+        return Note(lease, LeaseChange.Leased) with { TtlS = seconds, FetchMs = (int)time.GetElapsedTime(started).TotalMilliseconds };
+    }
+
+    private async Task<int> ShortenLeaseAsync(GrantedLease lease, CancellationToken cancellationToken)
+    {
         try
         {
+            return await Longer(lease, cancellationToken);
+        }
+        catch (VaultException error)
+        {
+            throw new VaultException($"{lease.CredentialId} cannot be shortened to the step's ttl of {lease.TtlS} s: {error.Message}", error.Status);
+        }
+    }
+
+    private async Task<VaultSecret> ReadSecretAsync(GrantedLease lease, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (lease.Source == CredentialSource.VaultKv)
+                return await _session!.Client.ReadKv(_session.Token, lease.VaultMount!, lease.VaultPath!, lease.VaultField!, cancellationToken);
             _unanswered = lease.LeaseId;
-            var secret = await from.ReadDatabase(token, lease.VaultMount!, lease.VaultPath!, cancellationToken);
+            var secret = await _session!.Client.ReadDatabase(_session.Token, lease.VaultMount!, lease.VaultPath!, cancellationToken);
             _unanswered = null;
             return secret;
         }
-        catch (VaultException error) when (error.Status is not null)
+        catch (VaultException error)
         {
-            _unanswered = null;
+            _requestIds[lease.LeaseId] = error.RequestId;
+            if (error.Status is not null) _unanswered = null;
             throw;
         }
     }
@@ -112,39 +140,12 @@ internal sealed partial class LeaseRenewer(CredentialRun run, GrantedLeases gran
         _renewing = RenewLoop();
     }
 
-    /// <summary>
-    /// Wipes the values, revokes what Vault gave, tells the ledger. The values go first: what follows may take a while and must not keep them.
-    /// </summary>
-    /// <param name="treeGone">Whether the step's processes are proven gone. If not, a value of the orchestrator's store may live on in one of
-    /// them.</param>
-    /// <param name="failure">Why the step did not get its credentials; null after a run.</param>
-    internal async Task End(bool treeGone, string? failure)
-    {
-        await _over.CancelAsync();
-        await _renewing;
-        granted.Dispose();
-        foreach (var secret in _secrets.Values)
-            secret.Wipe();
-        var (proven, problem) = await GiveBack();
-        var notes = granted.Items.Select(lease =>
-        {
-            var kept = lease.Source == CredentialSource.Local ? (treeGone ? null : "a process of the step could not be killed and may still hold it")
-                : problem;
-            var had = lease.Source == CredentialSource.Local || _secrets.ContainsKey(lease.LeaseId);
-            return kept is not null ? Note(lease, LeaseChange.Unproven) with { Detail = kept }
-                : !had && lease.LeaseId != _unanswered ? Note(lease, LeaseChange.Failed) with { Detail = Bounded(failure) }
-                : proven.Contains(lease.LeaseId) || (had && !IsLeasedAtVault(lease)) ? Note(lease, LeaseChange.Revoked)
-                : Note(lease, LeaseChange.RevocationAsked) with { Detail = _lost.Contains(lease.LeaseId) ? null : Asked };
-        });
-        Dispose();
-        await Tell([.. notes]);
-    }
-
     /// <summary>For a hold that has ended: <see cref="End"/> calls it.</summary>
     public void Dispose() => _over.Dispose();
 
     private async Task RenewLoop()
     {
+        using var correlation = Correlate();
         try
         {
             while (true)
@@ -164,8 +165,9 @@ internal sealed partial class LeaseRenewer(CredentialRun run, GrantedLeases gran
         // First: with it all its leases would end.
         await RenewToken(cancellationToken);
         var notes = ImmutableArray.CreateBuilder<LeaseNote>();
-        foreach (var lease in granted.Items.Where(lease => !_lost.Contains(lease.LeaseId)))
+        foreach (var lease in granted.Items.Where(lease => !_expired.ContainsKey(lease.LeaseId)))
         {
+            using var correlation = Correlate(lease);
             try
             {
                 notes.Add(Note(lease, LeaseChange.Renewed) with { TtlS = await Longer(lease, cancellationToken) });
@@ -175,7 +177,7 @@ internal sealed partial class LeaseRenewer(CredentialRun run, GrantedLeases gran
                 // The step goes on with what it has, and the ledger keeps the end that it knows, until that has come.
                 LogNotRenewed(log, lease.LeaseId, error.Message);
                 if (_plan.HasEnded(lease.LeaseId))
-                    notes.Add(Lost(lease, error.Message));
+                    notes.Add(Note(lease, LeaseChange.Unproven) with { Detail = Bounded(MarkExpired(lease, error.Message)) });
             }
         }
 
@@ -230,101 +232,43 @@ internal sealed partial class LeaseRenewer(CredentialRun run, GrantedLeases gran
         }
 
         _plan.Set(lease.LeaseId, asked, seconds);
-        return seconds > 0 ? seconds : throw new VaultException("Vault gives it no more time: max_ttl of its role is shorter than the step");
+        if (seconds < lease.TtlS) _capped.Add(lease.LeaseId);
+        return seconds > 0 ? seconds : throw new VaultException(MaxTtlReached);
     }
 
-    private LeaseNote Lost(GrantedLease lease, string why)
+    private string MarkExpired(GrantedLease lease, string lastProblem)
     {
-        _lost.Add(lease.LeaseId);
+        // Past max_ttl, Vault reports only that the lease is not found.
+        var why = _capped.Contains(lease.LeaseId) ? MaxTtlReached : lastProblem;
         LogLost(log, run.SessionId.Value, run.StepNumber, lease.CredentialId, why);
-        return Note(lease, LeaseChange.Unproven) with { Detail = Bounded($"it ended at Vault while the step went on: {why}") };
+        return _expired.GetOrAdd(lease.LeaseId, $"its Vault lease expired during the step: {why}");
     }
+
+    private IDisposable Correlate(GrantedLease? lease = null) => VaultCorrelation.BeginStep(
+        run.SessionId.Value, run.StepNumber, run.Attempt,
+        lease is null ? ("assignment", run.AssignmentId.Value) : ("lease", lease.LeaseId), ("worker", worker.Value));
 
     private bool IsLeasedAtVault(GrantedLease lease) => _secrets.GetValueOrDefault(lease.LeaseId) is { LeaseId.Length: > 0 };
-
-    /// <returns>The leases that are proven to have ended, and why Vault could not be asked to take everything back; null when it could.</returns>
-    private async Task<(HashSet<string> Proven, string? Problem)> GiveBack()
-    {
-        var proven = new HashSet<string>(StringComparer.Ordinal);
-        if (_session is not { } session)
-            return (proven, null);
-        var problem = await RevokeEach(session, proven);
-        try
-        {
-            // Whatever came before: Vault then also ends what is not known here because an answer was lost.
-            await session.RevokeTokenAsync(CancellationToken.None);
-        }
-        catch (VaultException error)
-        {
-            problem ??= error;
-        }
-
-        if (problem is null)
-            return (proven, null);
-        LogNotRevoked(log, run.SessionId.Value, run.StepNumber, problem.Message);
-        return (proven, Bounded(problem.Message));
-    }
-
-    /// <summary>
-    /// Ends the leases one by one, which returns only when they have ended. Vault's default policy lets a token end itself but no lease: then Vault
-    /// queues their end with the token's, and does not say when it has come.
-    /// </summary>
-    private async Task<VaultException?> RevokeEach(VaultSession session, HashSet<string> proven)
-    {
-        try
-        {
-            foreach (var (id, secret) in _secrets.Where(secret => secret.Value.LeaseId.Length > 0))
-            {
-                await session.Client.Revoke(session.Token, secret.LeaseId, CancellationToken.None);
-                proven.Add(id);
-            }
-
-            return null;
-        }
-        catch (VaultException error)
-        {
-            return error.Status == 403 ? null : error;
-        }
-    }
-
-    private async Task Tell(ImmutableArray<LeaseNote> notes)
-    {
-        var backoff = new Backoff(Random.Shared);
-        for (var attempt = 1; ; attempt++)
-        {
-            try
-            {
-                await server.NoteLeases(run, notes, CancellationToken.None);
-                return;
-            }
-            catch (Exception error) when (error is AgentServerException or ObjectDisposedException)
-            {
-                if (attempt == TellTries || error is ObjectDisposedException or AgentServerException { IsFinal: true })
-                {
-                    LogNotTold(log, run.SessionId.Value, run.StepNumber, error.Message);
-                    return;
-                }
-            }
-
-            await Task.Delay(backoff.Next(), time, CancellationToken.None);
-        }
-    }
 
     private static int TtlOf(GrantedLease lease, VaultSecret? secret) =>
         secret is { LeaseS: > 0 } ? Math.Min(secret.LeaseS, LongestSeconds) : Math.Min(lease.TtlS, LongestSeconds);
 
-    private static string? Bounded(string? text) => text is { Length: > 250 } ? text[..250] : text;
+    // The server refuses a note with more than 300 characters of detail, or with control characters.
+    private static string? Bounded(string? text) => text is null ? null
+        : string.Concat(text.Take(300).Select(c => char.IsControl(c) || char.IsSurrogate(c) ? ' ' : c));
 
-    private LeaseNote Note(GrantedLease lease, LeaseChange news) =>
-        new() { LeaseId = lease.LeaseId, News = news, VaultCluster = lease.Source == CredentialSource.Local ? null : vault?.Cluster };
+    // Every note has the ids, so that the ledger also gets them when a later read fails and the step never starts.
+    private LeaseNote Note(GrantedLease lease, LeaseChange news) => new()
+    {
+        LeaseId = lease.LeaseId,
+        News = news,
+        VaultCluster = lease.Source == CredentialSource.Local ? null : vault?.Cluster,
+        VaultLeaseId = IsLeasedAtVault(lease) ? _secrets[lease.LeaseId].LeaseId : null,
+        VaultRequestId = _requestIds.GetValueOrDefault(lease.LeaseId),
+    };
 
     private LeaseNote Fetching(GrantedLease lease, VaultToken token) =>
-        Note(lease, LeaseChange.Fetching) with
-        {
-            TtlS = Math.Clamp(token.TtlS, 0, 24 * 3600),
-            VaultAccessor = token.Accessor,
-            VaultRequestId = token.RequestId,
-        };
+        Note(lease, LeaseChange.Fetching) with { TtlS = Math.Clamp(token.TtlS, 0, 24 * 3600), VaultAccessor = token.Accessor };
 
     [LoggerMessage(3501, LogLevel.Warning, "{LeaseId} could not be renewed: {Problem}")]
     private static partial void LogNotRenewed(ILogger logger, string leaseId, string problem);

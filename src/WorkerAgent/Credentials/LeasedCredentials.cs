@@ -2,6 +2,7 @@ using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Leases;
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Vault;
+using Cavra.Actors.Identity;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.VaultIntegration.Logins;
@@ -14,8 +15,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.WorkerAgent.Credentials;
 
 /// <summary>Credentials as the orchestrator grants them: values from its sealed store, or its leave to fetch them from Vault.</summary>
-internal sealed class LeasedCredentials(IAgentServer server, VaultAuthenticator? vault, TimeProvider time, ILogger<LeasedCredentials> log)
-    : ICredentialSource
+internal sealed class LeasedCredentials(
+    WorkerId worker, IAgentServer server, VaultAuthenticator? vault, TimeProvider time, ILogger<LeasedCredentials> log) : ICredentialSource
 {
     /// <summary>How long a step's result waits for its leases to be given back; it goes on in the background.</summary>
     internal static readonly TimeSpan EndPatience = TimeSpan.FromSeconds(5);
@@ -43,7 +44,7 @@ internal sealed class LeasedCredentials(IAgentServer server, VaultAuthenticator?
             return StepCredentials.Refused($"{Names(uses)}: {error.Message}");
         }
 
-        var hold = new LeaseRenewer(run, granted, server, vault, time, log);
+        var hold = new LeaseRenewer(worker, run, granted, server, vault, time, log);
         try
         {
             await hold.Fetch(cancellationToken);
@@ -99,6 +100,7 @@ internal sealed class LeasedCredentials(IAgentServer server, VaultAuthenticator?
                 Files = files.ToImmutable(),
                 Variables = variables.ToImmutable(),
                 Ids = [.. uses.Select(use => use.Id)],
+                DescribeExpiry = hold.DescribeExpiry,
             }
             : throw new VaultException($"two of the credentials {Names(uses)} would be the same file");
     }

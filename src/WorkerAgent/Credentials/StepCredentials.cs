@@ -25,6 +25,9 @@ internal sealed class StepCredentials
     /// <summary>Why the step must not start; null when it may.</summary>
     internal string? Refusal { get; init; }
 
+    /// <summary>After <see cref="End"/>: which credential expired during the step and why, or null.</summary>
+    internal Func<string?> DescribeExpiry { get; init; } = static () => null;
+
     internal static StepCredentials Refused(string why) => new(_ => Task.CompletedTask) { Refusal = why };
 
     /// <summary>The run is over: wipes the values, revokes the leases, tells the orchestrator. Repeats do no harm.</summary>

@@ -175,7 +175,7 @@ public sealed partial class Agent : IAsyncDisposable
                 time,
                 options.OutputLimitBytes
             );
-        var credentials = new LeasedCredentials(server, vault, time, logs.CreateLogger<LeasedCredentials>());
+        var credentials = new LeasedCredentials(new WorkerId(options.Name), server, vault, time, logs.CreateLogger<LeasedCredentials>());
         AgentConnection? connection = null;
         var runner = new StepRunner(
             journal,

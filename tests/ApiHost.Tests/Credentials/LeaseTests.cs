@@ -170,6 +170,26 @@ public class LeaseTests(ApiFixture fixture)
         (await given.Leases())["items"][0].GetProperty("state").GetString().ShouldBe("expired", "an end is final");
     }
 
+    [Fact]
+    public async Task AShortVaultLease_ExpiresWithItsTtl_ButOneLateReportDoesNotEndIt()
+    {
+        await using var given = await Given.ARunOfStepOne(fixture);
+        var id = (await given.Lease())["leases"][0].GetProperty("lease_id").GetString()!;
+        await given.Note(id, "fetching", 300, accessor: "accessor-1", requestId: "login-id");
+
+        await given.Note(id, "leased", 0);
+        await fixture.Host.Api.Services.GetRequiredService<LeaseKeeper>().Look(CancellationToken.None);
+
+        var row = (await given.Leases())["items"][0];
+        (row.GetProperty("expires_at").GetDateTimeOffset() - row.GetProperty("granted_at").GetDateTimeOffset()).TotalSeconds.ShouldBeLessThan(300);
+        (row.GetProperty("state").GetString(), row.GetProperty("vault_request_id").GetString()).ShouldBe(("leased", null));
+        (await given.Tenant.Operator.Get($"/api/v1/executions/{given.Session}")).Text.ShouldNotContain("lease_gaps");
+        await fixture.Host.Execute($"UPDATE credential_leases SET leased_at = leased_at - interval '6 minutes' WHERE lease_id = '{id}'");
+        await Look(given, "expired");
+        var gap = (await given.Tenant.Operator.Get($"/api/v1/executions/{given.Session}"))["lease_gaps"][0];
+        (gap.GetProperty("credential_id").GetString(), gap.GetProperty("state").GetString()).ShouldBe(("cred-a", "expired"));
+    }
+
     [Theory]
     [InlineData("""{"session_id":1,"assignment_id":"a","step_number":1,"attempt":1,"notes":[{"lease_id":"a/1/1/c","news":"leased","ttl_s":301}]}""")]
     [InlineData("""{"session_id":1,"assignment_id":"a","step_number":1,"attempt":1,"notes":[{"lease_id":"a/1/1/c","news":"handed_on"}]}""")]
@@ -234,10 +254,17 @@ public class LeaseTests(ApiFixture fixture)
             return worker.Http.Post($"/api/v1/agent/{name}/credentials", body);
         }
 
-        public async Task Note(string lease, string news, int ttl = 0, TestWorker? worker = null)
+        public async Task Note(string lease, string news, int ttl = 0, TestWorker? worker = null, string? accessor = null, string? requestId = null)
         {
             var body = Run();
-            body["notes"] = new JsonArray(new JsonObject { ["lease_id"] = lease, ["news"] = news, ["ttl_s"] = ttl });
+            body["notes"] = new JsonArray(new JsonObject
+            {
+                ["lease_id"] = lease,
+                ["news"] = news,
+                ["ttl_s"] = ttl,
+                ["vault_accessor"] = accessor,
+                ["vault_request_id"] = requestId,
+            });
             (await (worker ?? Worker).Http.Post($"/api/v1/agent/{(worker ?? Worker).Id}/credentials/notes", body)).Status.ShouldBe(200);
         }
 

@@ -103,7 +103,7 @@ public sealed class TransitEvidenceTests(RealVault vault) : IClassFixture<RealVa
         var worker = (await vault.WriteAsync("auth/token/create", new { policies = "default" }))!["auth"]!;
 
         var authority = await host.Api.Services.GetRequiredService<ILoginSigner>().PublicKeys(new TenantId("demo"), CancellationToken.None);
-        var state = await host.Api.Services.GetRequiredService<VaultRevoker>()
+        var (state, _) = await host.Api.Services.GetRequiredService<VaultRevoker>()
             .Revoke(CreateLease((string)worker["accessor"]!), CancellationToken.None);
         var run = await RunAsync(host);
 

@@ -58,6 +58,16 @@ public sealed class RealVaultClientTests(RealVault vault) : IClassFixture<RealVa
     }
 
     [RealVaultFact]
+    public async Task ReadKv_OfASecretThatVaultReturnsAsAnError_DoesNotQuoteIt()
+    {
+        await vault.PutKvAsync("legacy", "odd", "error", Value, version: 1);
+        using var client = CreateClient(await vault.CreateAppRoleAsync(RealVault.Allow("legacy/odd", "read")));
+        var token = await client.Login(Stop);
+
+        (await Should.ThrowAsync<VaultException>(() => client.ReadKv(token, "legacy", "odd", "error", Stop))).Message.ShouldNotContain("planted");
+    }
+
+    [RealVaultFact]
     public async Task ReadKv_OfADatabaseRole_CreatesNoUser()
     {
         await using var database = await TestDatabase.CreateAsync(migrated: false);

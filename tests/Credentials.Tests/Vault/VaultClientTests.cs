@@ -8,7 +8,7 @@ public sealed class VaultClientTests : IAsyncLifetime
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-vault-").FullName;
     private VaultServer _vault = null!;
 
-    public async ValueTask InitializeAsync() => _vault = await VaultServer.Start(_folder);
+    public async ValueTask InitializeAsync() => _vault = await VaultServer.Start();
 
     public async ValueTask DisposeAsync()
     {
@@ -82,13 +82,13 @@ public sealed class VaultClientTests : IAsyncLifetime
         await _vault.DisposeAsync();
 
         (await Should.ThrowAsync<VaultException>(() => client.Login(CancellationToken.None))).Message.ShouldContain("cannot be reached");
-        _vault = await VaultServer.Start(_folder);
+        _vault = await VaultServer.Start();
     }
 
     [Fact]
     public async Task AStandby_NamesTheActiveNode_TheCallGoesThere()
     {
-        await using var standby = await VaultServer.Start(Directory.CreateDirectory(Path.Combine(_folder, "standby")).FullName);
+        await using var standby = await VaultServer.Start();
         standby.ActiveNode = _vault.Address;
         _vault.Put("app/db", "password", "planted-value");
         using var client = Client(("ADDRESS", standby.Address.ToString()));
@@ -105,7 +105,7 @@ public sealed class VaultClientTests : IAsyncLifetime
     [InlineData("https://127.0.0.1:{0}")]
     public async Task AStandby_NamesAHostThatIsNotConfigured_NothingIsSentThere(string elsewhere)
     {
-        await using var standby = await VaultServer.Start(Directory.CreateDirectory(Path.Combine(_folder, "standby")).FullName);
+        await using var standby = await VaultServer.Start();
         standby.ActiveNode = new Uri(string.Format(System.Globalization.CultureInfo.InvariantCulture, elsewhere, _vault.Address.Port));
         using var client = Client(("ADDRESS", standby.Address.ToString()));
 
@@ -117,7 +117,7 @@ public sealed class VaultClientTests : IAsyncLifetime
     [Fact]
     public async Task TwoStandbys_NameEachOther_TheCallEnds()
     {
-        await using var standby = await VaultServer.Start(Directory.CreateDirectory(Path.Combine(_folder, "standby")).FullName);
+        await using var standby = await VaultServer.Start();
         (standby.ActiveNode, _vault.ActiveNode) = (_vault.Address, standby.Address);
         using var client = Client();
 

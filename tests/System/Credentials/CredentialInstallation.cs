@@ -4,22 +4,29 @@ using System.Net.Http.Headers;
 using System.Net.WebSockets;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Postgres;
 using Cavra.Actors.Testing.Receivers;
-using Cavra.Actors.VaultStandIn;
+using Cavra.Actors.Testing.Vault;
 using Npgsql;
 
 namespace Cavra.Actors.SystemTests.Credentials;
 
-/// <summary>Real processes, the sealed store with a planted value, and a stand-in for Vault that makes others.</summary>
+/// <summary>Real processes, the sealed store with a planted value, and real Vault. Its tests are <see cref="RealVaultFactAttribute"/>s.</summary>
 public sealed class CredentialInstallation : IAsyncLifetime
 {
     public const string Name = "credentials";
     public const string LocalValue = "planted-local-8f3a91c2";
     public const string KvValue = "planted-kv-77b0e6d4";
-    public const string RevokerToken = "hvs.planted-revoker-5521";
-    private readonly string _folder = Directory.CreateTempSubdirectory("cavra-vault-").FullName;
+    private readonly List<string> _planted = [LocalValue, KvValue];
+    private string _rawAuditLog = "";
 
-    internal VaultServer Vault { get; private set; } = null!;
+    internal RealVault Vault { get; private set; } = null!;
+
+    /// <summary>The Vault role of <c>cred-db</c>. It is unique, because all tests share the PostgreSQL server and its users.</summary>
+    internal string DatabaseRole { get; } = "r" + Guid.NewGuid().ToString("N")[..7];
+
+    /// <summary>The database in which Vault creates users.</summary>
+    internal TestDatabase Target { get; private set; } = null!;
 
     /// <summary>Where host and worker send their spans.</summary>
     internal OtlpReceiver Traces { get; private set; } = null!;
@@ -29,40 +36,56 @@ public sealed class CredentialInstallation : IAsyncLifetime
     internal SessionClient Client { get; private set; } = null!;
 
     /// <summary>Every value that must be nowhere.</summary>
-    internal IEnumerable<string> Planted => [LocalValue, KvValue, RevokerToken, VaultServer.SecretId, .. Vault.Passwords, .. Vault.Issued];
+    internal IEnumerable<string> Planted => _planted.Concat(File.ReadAllText(_rawAuditLog).Split('\n')[..^1]
+        .Select(line => JsonNode.Parse(line)!["response"])
+        .SelectMany(response => new[] { (string?)response?["data"]?["password"], (string?)response?["auth"]?["client_token"] })
+        .OfType<string>().Where(value => value.Length > 0).Distinct());
 
     public async ValueTask InitializeAsync()
     {
-        Vault = await VaultServer.Start(_folder);
-        Vault.MayRevokeLeases = true;
-        Vault.Put("app/db", "password", KvValue);
-        Vault.Tokens[RevokerToken] = new Token(RevokerToken, "revoker");
+        if (VaultProcess.SkipReason is not null) return;
+        var settings = await SetUpVaultAsync();
         Traces = await OtlpReceiver.Start();
-        Installation = await RunningInstallation.Start(workers: 1, environment: new Dictionary<string, string>(Traces.Variables)
+        var environment = new Dictionary<string, string>(Traces.Variables)
         {
             ["CAVRA_TRACES__GRAIN_CALLS"] = "true",
             ["CAVRA_WORKERS__PING"] = "1s",
             ["CAVRA_WORKERS__FAILOVER_GRACE"] = "2s",
-            ["CAVRA_VAULT__ADDRESS"] = Vault.Address.ToString(),
-            ["CAVRA_VAULT__CLUSTER"] = "stand-in",
-            ["CAVRA_VAULT__ROLE_ID"] = VaultServer.RoleId,
-            ["CAVRA_VAULT__SECRET_ID_FILE"] = Secret("secret_id", VaultServer.SecretId),
-            ["CAVRA_VAULT__REVOKER_TOKEN_FILE"] = Secret("revoker", RevokerToken),
-        });
+        };
+        foreach (var (name, value) in settings) environment["CAVRA_VAULT__" + name] = value!;
+        Installation = await RunningInstallation.Start(workers: 1, environment: environment);
         Client = new SessionClient(Installation);
         await Put("cred-local?scope=dev", LocalValue);
         await Put("cred-kv?scope=dev&source=vault_kv&vault_mount=secret&vault_path=app/db&vault_field=password");
-        await Put("cred-db?scope=dev&source=vault_database&vault_mount=database&vault_path=app-rw");
+        await Put("cred-db?scope=dev&source=vault_database&vault_mount=database&vault_path=" + DatabaseRole);
     }
 
     public async ValueTask DisposeAsync()
     {
+        if (VaultProcess.SkipReason is not null) return;
         Client.Dispose();
         await Installation.DisposeAsync();
         await Vault.DisposeAsync();
         await Traces.DisposeAsync();
-        Directory.Delete(_folder, recursive: true);
+        await Target.DisposeAsync();
     }
+
+    internal async Task<byte[]> DownloadAsync(string path)
+    {
+        using var auditor = Installation.Client("auditor");
+        return await auditor.GetByteArrayAsync(new Uri(path, UriKind.Relative));
+    }
+
+    /// <summary>Asserts that neither the token nor the database user of a ledger row exists.</summary>
+    internal async Task AssertRevokedAsync(JsonNode lease)
+    {
+        (await Vault.ListAsync("auth/token/accessors")).ShouldNotContain((string)lease["vault_accessor"]!);
+        (await ListUsersAsync()).ShouldBeEmpty();
+    }
+
+    /// <summary>The users that Vault has created for <c>cred-db</c>.</summary>
+    internal Task<IReadOnlyList<string>> ListUsersAsync() =>
+        Target.ReadAsync($"SELECT rolname::text FROM pg_roles WHERE rolname LIKE 'v-approle-{DatabaseRole}-%'");
 
     internal async Task<JsonNode> Ledger(long session)
     {
@@ -189,11 +212,25 @@ public sealed class CredentialInstallation : IAsyncLifetime
         answer.StatusCode.ShouldBe(HttpStatusCode.Created, await answer.Content.ReadAsStringAsync());
     }
 
-    private string Secret(string name, string value)
+    private async Task<Dictionary<string, string?>> SetUpVaultAsync()
     {
-        var path = Path.Combine(_folder, name);
-        File.WriteAllText(path, value);
-        return path;
+        (Vault, Target) = (await RealVault.StartAsync(), await TestDatabase.CreateAsync(migrated: false));
+        await Vault.PutKvAsync("secret", "app/db", "password", KvValue);
+        await Vault.CreateDatabaseRoleAsync(Target, DatabaseRole);
+        await Vault.WriteAsync("sys/config/auditing/request-headers/traceparent", new { hmac = false });
+        var mayRevoke = RealVault.Allow("sys/leases/revoke", "update");
+        var settings = await Vault.CreateAppRoleAsync(
+            mayRevoke + RealVault.Allow("secret/data/app/db", "read") + RealVault.Allow("team/shop/db", "read")
+            + RealVault.Allow("database/creds/*", "read"));
+        var revoker = await Vault.CreateTokenAsync(mayRevoke + RealVault.Allow("auth/token/revoke-accessor", "update"));
+        var signer = await Vault.EnableSshAsync();
+        settings["REVOKER_TOKEN_FILE"] = Vault.WriteFile(revoker);
+        (settings["SSH_TOKEN_FILE"], settings["SSH_ROLE"]) = (Vault.WriteFile(signer), "ssh/cavra");
+        _planted.AddRange([revoker, signer, (await File.ReadAllTextAsync(settings["SECRET_ID_FILE"]!)).Trim()]);
+        // Shows the tests the passwords and tokens that Vault generates.
+        _rawAuditLog = Vault.WriteFile("");
+        await Vault.WriteAsync("sys/audit/raw", new { type = "file", options = new { file_path = _rawAuditLog, log_raw = "true" } });
+        return settings;
     }
 }
 

@@ -1,4 +1,5 @@
 using Cavra.Actors.Testing;
+using Cavra.Actors.Testing.Vault;
 
 namespace Cavra.Actors.SystemTests.Credentials;
 
@@ -8,7 +9,7 @@ namespace Cavra.Actors.SystemTests.Credentials;
 [Collection(CredentialInstallation.Name)]
 public sealed class PlantedSecretTests(CredentialInstallation given)
 {
-    [Fact]
+    [RealVaultFact]
     public async Task E03_PlantedSecrets_AreNowhereButInTheStep_AndVaultsAuditLogKnowsEveryLease()
     {
         var gate = Path.Combine(given.Installation.Data.Root, "gate");
@@ -47,11 +48,12 @@ public sealed class PlantedSecretTests(CredentialInstallation given)
 
         var rows = (await given.Ledger(session))["items"]!.AsArray();
         rows.Select(r => r!["state"]!.GetValue<string>()).ShouldAllBe(state => state == "revoked");
-        var audited = given.Vault.Audit.Entries().Select(e => e["request"]!["id"]!.GetValue<string>()).ToHashSet();
+        var audited = given.Vault.ReadAuditResponses().Select(e => e["request"]!["id"]!.GetValue<string>()).ToHashSet();
         foreach (var row in rows.Where(r => r!["source"]!.GetValue<string>() != "local"))
+        {
             audited.ShouldContain(row!["vault_request_id"]!.GetValue<string>());
-        given.Vault.Leases.ShouldBeEmpty();
-        given.Vault.Tokens.Values.Select(t => t.Accessor).ShouldBe(["revoker"]);
+            await given.AssertRevokedAsync(row);
+        }
 
         var texts = new Dictionary<string, string>
         {
@@ -72,7 +74,7 @@ public sealed class PlantedSecretTests(CredentialInstallation given)
         }
     }
 
-    [Fact]
+    [RealVaultFact]
     public async Task E09_AKilledWorkersLease_IsRevokedByTheHost_AndTheSessionHearsOfIt()
     {
         await given.Client.Put("rb-lost", """
@@ -85,7 +87,7 @@ public sealed class PlantedSecretTests(CredentialInstallation given)
             """);
         var session = await given.Client.Start("INC-LOST", "rb-lost", "dev-flex");
         await given.Client.Follow(session, e => e["event"]!.GetValue<string>() == "execution.step.started");
-        given.Vault.Leases.Count.ShouldBe(1);
+        (await given.ListUsersAsync()).ShouldHaveSingleItem();
         var worker = given.Installation.Workers.Single();
 
         RunningInstallation.Signal(worker.Value, "KILL");
@@ -93,10 +95,11 @@ public sealed class PlantedSecretTests(CredentialInstallation given)
 
         var events = await given.Client.Follow(session, e => e["event"]!.GetValue<string>() == "credential.revoked");
         events.ShouldContain(e => e["event"]!.GetValue<string>() == "worker.lost");
-        given.Vault.Leases.ShouldBeEmpty();
-        given.Vault.Tokens.Values.Select(t => t.Accessor).ShouldBe(["revoker"]);
         var row = (await given.Ledger(session))["items"]!.AsArray().Single()!;
         (row["state"]!.GetValue<string>(), row["ended_by"]!.GetValue<string>()).ShouldBe(("revoked", "system"));
+        await given.AssertRevokedAsync(row);
+        given.Vault.ReadAuditResponses().Where(e => (string?)e["request"]!["path"] == "auth/token/revoke-accessor").Select(RealVault.GetCorrelationId)
+            .ShouldContain($"cavra run={session} step=1 attempt=1 lease={row["lease_id"]} purpose=cleanup");
         given.Installation.StartWorker(worker.Key);
         await given.Client.Directive(session, "cancel");
     }

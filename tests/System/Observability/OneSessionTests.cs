@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Cavra.Actors.SystemTests.Credentials;
 using Cavra.Actors.Testing.Receivers;
+using Cavra.Actors.Testing.Vault;
 
 namespace Cavra.Actors.SystemTests.Observability;
 
@@ -20,7 +21,7 @@ public sealed class OneSessionTests(CredentialInstallation given)
           - {name: Fails, command: ["/bin/false"], confidence_score: 0.99, requires_rollback: true, rollback: {command: ["/bin/true"], conditions: [failure]}}
         """;
 
-    [Fact]
+    [RealVaultFact]
     public async Task OneSession_IsOneTrace_OverHostWorkerAndVault_AndLinkedToWhoDecided()
     {
         var (_, events) = await Run("INC-TRACED");
@@ -47,7 +48,8 @@ public sealed class OneSessionTests(CredentialInstallation given)
 
         var fetch = spans.Single(s => s.Name == "vault.fetch");
         fetch.ParentSpanId.ShouldBe(spans.Single(s => s.Name == "step.execute" && s.Attributes["step_number"] == "1").SpanId);
-        given.Vault.Traces.ShouldContain(t => t.StartsWith($"00-{trace}-", StringComparison.Ordinal));
+        given.Vault.ReadAuditResponses().Select(e => (string?)e["request"]!["headers"]?["traceparent"]?[0] ?? "")
+            .ShouldContain(t => t.StartsWith($"00-{trace}-", StringComparison.Ordinal));
 
         var wait = spans.Single(s => s.Name == "approval.wait");
         var decision = given.Traces.Spans.Single(s => s.TraceId == wait.Links.Single().TraceId && s.SpanId == wait.Links.Single().SpanId);
@@ -55,7 +57,7 @@ public sealed class OneSessionTests(CredentialInstallation given)
         decision.Links.ShouldContain((trace, session.SpanId));
     }
 
-    [Fact]
+    [RealVaultFact]
     public async Task EveryTransition_IsOneLogLine_WithTheFieldsOfTheSpec()
     {
         var (id, events) = await Run("INC-LOGGED");

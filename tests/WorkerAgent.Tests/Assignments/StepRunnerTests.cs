@@ -77,7 +77,7 @@ public sealed class StepRunnerTests : IDisposable
             outbox,
             executor,
             new CommandCheck(new WorkerId("worker-1"), AgentFixture.Policy, new RecomputedDigest(), new WritablePaths([])),
-            new LeasedCredentials(server, null, TimeProvider.System, NullLogger<LeasedCredentials>.Instance),
+            new LeasedCredentials(new WorkerId("worker-1"), server, null, TimeProvider.System, NullLogger<LeasedCredentials>.Instance),
             new GivenFiles(server, folders),
             RedactionRules.BuiltIn,
             folders,

@@ -29,7 +29,7 @@ public sealed class LeaseRenewerTests : IAsyncLifetime, IDisposable
     public async ValueTask InitializeAsync()
     {
         _orchestrator.OnNote = _notes.Enqueue;
-        _vault = await VaultServer.Start(_folder, _time);
+        _vault = await VaultServer.Start(_time);
         var secretId = Path.Combine(_folder, "secret_id");
         await File.WriteAllTextAsync(secretId, VaultServer.SecretId);
         var settings = new Dictionary<string, string?>
@@ -89,7 +89,39 @@ public sealed class LeaseRenewerTests : IAsyncLifetime, IDisposable
 
         await RunFor(TimeSpan.FromSeconds(100));
 
-        Notes.Single(n => n.News == LeaseChange.Unproven).Detail!.ShouldContain("ended at Vault while the step went on");
+        Notes.Single(n => n.News == LeaseChange.Unproven).Detail!.ShouldContain("expired during the step: max_ttl of its role is shorter");
+    }
+
+    [Fact]
+    public async Task ALeaseExpiresJustBeforeTheStepEnds_TheExpiryIsStillReported()
+    {
+        await Begin(ttl: 20, startRenewing: false);
+        _time.AdvanceTo(_time.GetUtcNow().AddSeconds(21));
+
+        await _renewer!.End(treeGone: true, failure: null);
+
+        _renewer.DescribeExpiry()!.ShouldStartWith("credential cred-db: its Vault lease expired");
+    }
+
+    [Fact]
+    public async Task ALeaseThatCannotBeShortened_FailsTheFetch()
+    {
+        _vault.Fault = call => call.EndsWith("sys/leases/renew", StringComparison.Ordinal) ? 403 : null;
+
+        (await Should.ThrowAsync<VaultException>(() => Begin(ttl: 20))).Message.ShouldContain("cannot be shortened to the step's ttl of 20 s");
+    }
+
+    [Fact]
+    public async Task E09_ALongStep_KeepsItsLease_AndNoRenewalComesAfterItsEnd()
+    {
+        _vault.MayRevokeLeases = true;
+        await Begin(ttl: 300);
+        await RunFor(TimeSpan.FromSeconds(130));
+
+        await _renewer!.End(treeGone: true, failure: null);
+
+        _vault.Renewals.Single().Value.ShouldBe(2);
+        _time.NextDue.ShouldBeNull();
     }
 
     [Theory]
@@ -107,14 +139,14 @@ public sealed class LeaseRenewerTests : IAsyncLifetime, IDisposable
         _vault.Tokens.ShouldBeEmpty();
     }
 
-    private async Task Begin(int ttl)
+    private async Task Begin(int ttl, bool startRenewing = true)
     {
         var granted = new GrantedLeases();
         var id = CredentialLease.IdOf(Run.AssignmentId, Run.StepNumber, Run.Attempt, Run.IsRollback, "cred-db");
         granted.Add(new GrantedLease(id, "cred-db", ttl, CredentialSource.VaultDatabase, null) { VaultMount = "database", VaultPath = "app-rw" });
-        _renewer = new LeaseRenewer(Run, granted, new InMemoryServer(_orchestrator), _client, _time, NullLogger.Instance);
+        _renewer = new LeaseRenewer(new("worker-1"), Run, granted, new InMemoryServer(_orchestrator), _client, _time, NullLogger.Instance);
         await _renewer.Fetch(CancellationToken.None);
-        _renewer.StartRenewing();
+        if (startRenewing) _renewer.StartRenewing();
     }
 
     // The next renewal is planned once Vault has answered: until then the clock stands still.

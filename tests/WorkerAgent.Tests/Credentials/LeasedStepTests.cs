@@ -1,10 +1,8 @@
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Leases;
 using Cavra.Actors.Credentials.Memory;
-using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Sessions;
-using Cavra.Actors.Testing;
-using Cavra.Actors.VaultStandIn;
+using Cavra.Actors.Testing.Vault;
 using Cavra.Actors.WorkerAgent.Tests.Channel;
 using Cavra.Actors.Workers.Channel;
 
@@ -14,16 +12,15 @@ namespace Cavra.Actors.WorkerAgent.Tests.Credentials;
 /// A credential on a worker with real sandboxes (E09): fetched, shown to the step alone, renewed, revoked when its processes are gone.
 /// </summary>
 [Trait("Tier", "Slow")]
-public sealed class LeasedStepTests : AgentFixture
+public sealed partial class LeasedStepTests(RealVault vault) : AgentFixture, IClassFixture<RealVault>
 {
     private const string Secret = "planted-value-4711";
-    private VaultServer? _vault;
 
     public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
-        if (_vault is not null)
-            await _vault.DisposeAsync();
+        if (_database is not null)
+            await _database.DisposeAsync();
     }
 
     [Fact]
@@ -102,75 +99,6 @@ public sealed class LeasedStepTests : AgentFixture
     }
 
     [Fact]
-    public async Task Vault_GivesKvAndDatabaseCredentials_AndHasThemBackAfterwards()
-    {
-        await StartWithVault();
-        _vault!.Put("app/db", "password", Secret);
-        Orchestrator.Grants = run => Of(run, Kv(run, "cred-kv"), Database(run, "cred-db"));
-        await Command(
-            Step(
-                "cat /run/cavra/credentials/cred-kv; echo; cat /run/cavra/credentials/cred-db.username; echo; cat /run/cavra/credentials/cred-db; while [ ! -e go ]; do sleep 0.05; done",
-                new CredentialUse("cred-kv", null, 300),
-                new CredentialUse("cred-db", "PGPASSWORD", 300)
-            )
-        );
-        await Orchestrator.Next<StepStartedFrame>();
-        var fetching = await Orchestrator.NextNote(LeaseChange.Fetching);
-        var (kv, database) = (await Orchestrator.NextNote(LeaseChange.Leased), await Orchestrator.NextNote(LeaseChange.Leased));
-        var leaseWhileItRuns = _vault.Leases.Single().Key;
-        OutsideOfTheStep(_vault.Passwords.Single()).ShouldBeEmpty();
-
-        await Go();
-        var result = await Orchestrator.Next<StepResultFrame>();
-
-        result.Stdout!.TrimEnd().Split('\n').ShouldBe(["***", "v-approle-app-rw-1", "***"]);
-        fetching.VaultAccessor.ShouldNotBeNull();
-        (database.VaultLeaseId, database.VaultCluster).ShouldBe((leaseWhileItRuns, "stand-in"));
-        foreach (var note in new[] { kv, database })
-            _vault.Audit.Entries().ShouldContain(e => e["request"]!["id"]!.GetValue<string>() == note.VaultRequestId);
-        (await Orchestrator.NextNote(LeaseChange.Revoked)).LeaseId.ShouldBe(kv.LeaseId);
-        _vault.Leases.ShouldBeEmpty();
-        _vault.Tokens.ShouldBeEmpty();
-        await Stop();
-        foreach (var planted in new[] { Secret, _vault.Passwords.Single(), VaultServer.SecretId }) OnDisk(planted).ShouldBeEmpty();
-    }
-
-    [Fact]
-    public async Task E09_ALeaseLongerThanFiveMinutes_IsRefusedAndGivenBack()
-    {
-        await StartWithVault();
-        _vault!.DatabaseTtlS = 301;
-        _vault.MayRevokeLeases = true;
-        Orchestrator.Grants = run => Of(run, Database(run, "cred-db"));
-        await Command(Step("echo ran", new CredentialUse("cred-db", null, 300)));
-
-        var result = await Orchestrator.Next<StepResultFrame>();
-
-        result.Reason.ShouldBe(StepReason.CredentialError);
-        result.Detail!.ShouldContain("301 s");
-        _vault.Leases.ShouldBeEmpty();
-        _vault.Tokens.ShouldBeEmpty();
-        Orchestrator.All.OfType<StepStartedFrame>().ShouldBeEmpty();
-        (await Orchestrator.NextNote(LeaseChange.Revoked)).LeaseId.ShouldEndWith("cred-db");
-    }
-
-    [Fact]
-    public async Task E09_VaultDown_TheStepDoesNotStart_AndTheLedgerHearsOfIt()
-    {
-        await StartWithVault();
-        _vault!.Sealed = true;
-        Orchestrator.Grants = run => Of(run, Database(run, "cred-db"));
-        await Command(Step("echo ran", new CredentialUse("cred-db", null, 300)));
-
-        var result = await Orchestrator.Next<StepResultFrame>();
-
-        result.Reason.ShouldBe(StepReason.CredentialError);
-        result.Detail!.ShouldContain("sealed");
-        (await Orchestrator.NextNote(LeaseChange.Failed)).Detail!.ShouldContain("503");
-        Orchestrator.All.OfType<StepStartedFrame>().ShouldBeEmpty();
-    }
-
-    [Fact]
     public async Task AWorkerWithoutVault_SaysSo()
     {
         await Start();
@@ -178,74 +106,6 @@ public sealed class LeasedStepTests : AgentFixture
         await Command(Step("echo ran", new CredentialUse("cred-db", null, 300)));
 
         (await Orchestrator.Next<StepResultFrame>()).Detail!.ShouldContain("CAVRA_VAULT__ADDRESS");
-    }
-
-    [Fact]
-    public async Task E09_ALongStep_KeepsItsLease_AndNoRenewalComesAfterItsEnd()
-    {
-        // Vault's clock stands still: a slow machine lets no lease end between two renewals.
-        await StartWithVault(new ManualTimeProvider());
-        _vault!.MayRevokeLeases = true;
-        Orchestrator.Grants = run => Of(run, Database(run, "cred-db") with { TtlS = 1 });
-        _vault.DatabaseTtlS = 1;
-        await Command(Step("while [ ! -e go ]; do sleep 0.05; done", new CredentialUse("cred-db", null, 300)));
-        await Orchestrator.Next<StepStartedFrame>();
-
-        await Orchestrator.NextNote(LeaseChange.Renewed);
-        await Orchestrator.NextNote(LeaseChange.Renewed);
-        await Go();
-        await Orchestrator.Next<StepResultFrame>();
-
-        _vault.Renewals.Single().Value.ShouldBeGreaterThanOrEqualTo(2);
-        var calls = _vault.Calls.ToList();
-        calls.FindLastIndex(c => c == "PUT sys/leases/renew").ShouldBeLessThan(calls.FindIndex(c => c == "PUT sys/leases/revoke"));
-    }
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task E09_ACancelledStep_GivesItsLeasesBack(bool mayRevokeLeases)
-    {
-        await StartWithVault();
-        _vault!.MayRevokeLeases = mayRevokeLeases;
-        Orchestrator.Grants = run => Of(run, Database(run, "cred-db"));
-        await Command(Step("sleep 600", new CredentialUse("cred-db", null, 300)));
-        await Orchestrator.Next<StepStartedFrame>();
-
-        await Orchestrator.Send(StandIn.Cancel(_assignment!));
-
-        await Orchestrator.NextNote(mayRevokeLeases ? LeaseChange.Revoked : LeaseChange.RevocationAsked);
-        _vault.Leases.ShouldBeEmpty();
-        _vault.Tokens.ShouldBeEmpty();
-    }
-
-    [Fact]
-    public async Task E09_ALeaseThatVaultCannotEnd_IsTold_AndTheTokenGoesAllTheSame()
-    {
-        await StartWithVault();
-        _vault!.Fault = call => call == "PUT sys/leases/revoke" ? 500 : null;
-        Orchestrator.Grants = run => Of(run, Database(run, "cred-db"));
-        await Command(Step("true", new CredentialUse("cred-db", null, 300)));
-
-        await Orchestrator.Next<StepResultFrame>();
-
-        (await Orchestrator.NextNote(LeaseChange.Unproven)).Detail!.ShouldContain("500");
-        _vault.Tokens.ShouldBeEmpty();
-    }
-
-    [Fact]
-    public async Task E09_VaultGoneAtTheEnd_IsTold_AndNotCalledRevoked()
-    {
-        await StartWithVault();
-        Orchestrator.Grants = run => Of(run, Database(run, "cred-db"));
-        await Command(Step("while [ ! -e go ]; do sleep 0.05; done", new CredentialUse("cred-db", null, 300)));
-        await Orchestrator.Next<StepStartedFrame>();
-        _vault!.Sealed = true;
-
-        await Go();
-        (await Orchestrator.Next<StepResultFrame>()).Reason.ShouldBeNull();
-
-        (await Orchestrator.NextNote(LeaseChange.Unproven)).Detail!.ShouldContain("503");
     }
 
     private AssignFrame? _assignment;
@@ -262,21 +122,6 @@ public sealed class LeasedStepTests : AgentFixture
     }
 
     private Task Go() => File.WriteAllTextAsync(Path.Combine(WorkFolder(1), "go"), "");
-
-    private async Task StartWithVault(TimeProvider? time = null)
-    {
-        _vault = await VaultServer.Start(Folder, time);
-        var secretId = Path.Combine(Folder, "secret_id");
-        await File.WriteAllTextAsync(secretId, VaultServer.SecretId);
-        var settings = new Dictionary<string, string?>
-        {
-            ["ADDRESS"] = _vault.Address.ToString(),
-            ["CLUSTER"] = "stand-in",
-            ["ROLE_ID"] = VaultServer.RoleId,
-            ["SECRET_ID_FILE"] = secretId,
-        };
-        await Start(options => options with { Vault = VaultOptions.Read(settings.GetValueOrDefault) });
-    }
 
     private static string LeaseId(CredentialRun run, string id) =>
         CredentialLease.IdOf(run.AssignmentId, run.StepNumber, run.Attempt, run.IsRollback, id);
@@ -298,8 +143,8 @@ public sealed class LeasedStepTests : AgentFixture
     private static GrantedLease Kv(CredentialRun run, string id) =>
         new(LeaseId(run, id), id, 300, CredentialSource.VaultKv, null) { VaultMount = "secret", VaultPath = "app/db", VaultField = "password" };
 
-    private static GrantedLease Database(CredentialRun run, string id) =>
-        new(LeaseId(run, id), id, 300, CredentialSource.VaultDatabase, null) { VaultMount = "database", VaultPath = "app-rw" };
+    private GrantedLease Database(CredentialRun run, string id) =>
+        new(LeaseId(run, id), id, 300, CredentialSource.VaultDatabase, null) { VaultMount = "database", VaultPath = _role };
 
     /// <summary>Processes outside of the step's PID namespace that show a value in their arguments or environment.</summary>
     private static List<string> OutsideOfTheStep(string planted)

@@ -2,14 +2,12 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Ssh;
-using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.Runbooks.StepConnectors.Ssh;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Testing.Ssh;
-using Cavra.Actors.VaultStandIn;
 using Cavra.Actors.WorkerAgent.Credentials;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Execution.Keeping;
@@ -139,22 +137,6 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
     }
 
     [SshHostsFact]
-    public async Task CertificateOfVault_LogsIn()
-    {
-        await using var server = await VaultServer.Start(sandbox.NewWorkFolder());
-        server.Tokens["t"] = new Token("t", "accessor");
-        var options = VaultOptions.Read(name => name == "ADDRESS" ? server.Address.ToString() : null, needsLogin: false)!;
-        using var vault = new VaultClient(options, TimeProvider.System);
-        var token = new VaultToken("t", "accessor", 0, "");
-        await machines.Trust("open", machines.Authority.PublicKey, await vault.SshKey(token, "ssh", CancellationToken.None));
-
-        var (end, output) = await Run("open", ["echo ran"], sign: async (certificate, key) =>
-            [(await vault.SignLogin(token, "ssh", "cavra", certificate, key, TimeSpan.FromMinutes(5), CancellationToken.None)).Line]);
-
-        output.ShouldBe("ran\n", end.Detail);
-    }
-
-    [SshHostsFact]
     public async Task JumpHost_TakesACertificateThatOnlyForwards()
     {
         var inner = machines.Planned("strict") with { Jump = machines.Planned("open") };
@@ -204,7 +186,7 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
     private async Task<(StepEnd End, string Output)> Run(
         string host, ImmutableArray<string> argv, Func<StepRun, StepRun>? with = null, bool isScript = true,
         Func<SshCertificate, SshCertificate>? change = null, IReadOnlyList<SshAuthority>? signing = null,
-        Func<SshCertificate, string, Task<ImmutableArray<string>>>? sign = null, Func<Task>? atFirstOutput = null,
+        Func<Task>? atFirstOutput = null,
         CancellationToken stop = default)
     {
         var step = HostStep.Of([machines.Planned(host)], argv, sandbox.NewWorkFolder(), []);
@@ -219,8 +201,7 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
                 : new ConnectorCall(planned.Planned!, planned.Command, target, request.Nonce) { Become = planned.Planned!.Become };
             var certificate = Machines.Certificate(login.Name, SshConnector.ForcedCommand(call, login)) with { MayForward = login != target };
             certificate = change?.Invoke(certificate) ?? certificate;
-            return sign?.Invoke(certificate, request.PublicKey)
-                ?? Task.FromResult((signing ?? [machines.Authority]).Select(a => a.Sign(certificate, request.PublicKey)).ToImmutableArray());
+            return Task.FromResult((signing ?? [machines.Authority]).Select(a => a.Sign(certificate, request.PublicKey)).ToImmutableArray());
         }, TimeProvider.System);
         step = step with { Certificates = certificates, Credentials = [certificates.Key] };
         planned = with?.Invoke(step) ?? step;

@@ -2,6 +2,7 @@ using Cavra.Actors.ApiHost.Endpoints.Workers;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks;
@@ -10,7 +11,7 @@ using Cavra.Actors.Targets;
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary><c>POST /api/v1/executions/preview</c>: the sheet that is shown before a start; nothing is made.</summary>
-internal sealed class PreviewExecution(IGrainFactory grains, ITargetActions actions, AccountLimits accounts, TimeProvider time)
+internal sealed class PreviewExecution(IGrainFactory grains, ITargetActions actions, AccountLimits accounts, VaultPreflight vault, TimeProvider time)
 {
     /// <summary>Reads the body, which is that of create; a key has nothing to repeat here.</summary>
     public static PlanRequest Read(JsonBody body, Actor actor) => CreateExecution.Read(body, actor).Request with
@@ -49,7 +50,8 @@ internal sealed class PreviewExecution(IGrainFactory grains, ITargetActions acti
         {
             var budgets = await PreviewBudgets.Read(plan, actor.Tenant, actions, time.GetUtcNow(), context.RequestAborted);
             var lacking = await WorkerOffers.Lacking(grains, actor.Tenant, plan.Requirements.Capabilities, plan.Environment);
-            await Answer.Json(context, StatusCodes.Status200OK, PreviewSheet.Of(plan, reply, budgets, glass, lacking));
+            var warnings = lacking.AddRange(await vault.GetWarningsAsync(actor.Tenant, plan, context.RequestAborted));
+            await Answer.Json(context, StatusCodes.Status200OK, PreviewSheet.Of(plan, reply, budgets, glass, warnings));
         }
     }
 }

@@ -23,7 +23,7 @@ internal sealed record PreviewSheet(
     /// <summary>Why it may not start.</summary>
     public required ImmutableArray<PlanProblem> Problems { get; init; }
 
-    /// <summary>What no connected worker offers.</summary>
+    /// <summary>What would block or fail the run now: a capability that no worker offers, or an unavailable Vault.</summary>
     public required ImmutableArray<string> Warnings { get; init; }
 
     /// <summary>The rollbacks, in the order in which they would run.</summary>
@@ -36,7 +36,7 @@ internal sealed record PreviewSheet(
     public required ImmutableArray<PreviewStep> Steps { get; init; }
 
     /// <summary>The sheet of a plan.</summary>
-    public static PreviewSheet Of(SessionPlan plan, PlanReply reply, PreviewBudgets budgets, string? glass, ImmutableArray<string> lacking)
+    public static PreviewSheet Of(SessionPlan plan, PlanReply reply, PreviewBudgets budgets, string? glass, ImmutableArray<string> warnings)
     {
         var shown = RepeatedSteps.Together(plan.Steps).ToList();
         var undone = shown.Select(s => s.Step).Reverse().Where(s => s.Rollback is not null);
@@ -47,7 +47,7 @@ internal sealed record PreviewSheet(
             RunbookOrigin = plan.Origin,
             BreakGlass = glass,
             Problems = [.. reply.Problems.Select(p => new PlanProblem(p.Code, p.Detail, p.Rules))],
-            Warnings = lacking,
+            Warnings = warnings,
             StepCount = plan.Steps.Length,
             RollbackPlan = [.. undone.Select(s => new PlannedRollback(s.Number, s.Rollback!.Shown.Command))],
             Steps = [.. shown.Select(s => new PreviewStep(s, PreviewGate.Of(s.Step, plan, reply), reply.Controls, budgets.Of(s.Step)))],

@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Endpoints.Retention;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
@@ -12,7 +13,8 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>Reading sessions: list, one (also <c>at</c> an event), why it waits, a step's output.</summary>
 internal sealed class ReadExecutions(
-    IGrainFactory grains, ISessionReader reader, OwnSession own, IRetentionStore retention, AccountLimits accounts, TimeProvider time)
+    IGrainFactory grains, ISessionReader reader, OwnSession own, IRetentionStore retention, AccountLimits accounts, RunLeaseGaps leaseGaps,
+    TimeProvider time)
 {
     private const int MostIntervals = 1000;
     private static readonly TimeSpan HistogramPeriod = TimeSpan.FromDays(14);
@@ -80,6 +82,7 @@ internal sealed class ReadExecutions(
         }
 
         if (await own.View(context) is not { } view) return;
+        view = await leaseGaps.AddToAsync(view, context.RequestAborted);
         await Answer.Json(context, StatusCodes.Status200OK, await own.WithOutputs(view, context.RequestAborted));
     }
 

@@ -21,7 +21,7 @@ internal sealed partial class InstallationGauges : RepeatedWork
         ("notification_outbox_age_seconds", "Age of the oldest of them"),
         ("notification_dead_letters", "Notifications that were given up, by connector"),
         ("credential_leases_open", "Leases of credentials that are not over"),
-        ("credential_lease_gaps", "Leases of the last day that ran out and nobody proved to be given back"),
+        ("credential_lease_gaps", "Open leases whose revocation or renewal failed, and leases that expired unconfirmed in the last day"),
         ("reminder_overdue_seconds", "How long ago the oldest deadline of a live session passed"),
     ];
 

@@ -54,6 +54,8 @@ public sealed partial class LoginCertifier(IGrainFactory grains, ILoginSigner si
             if (request.Call == CertifiedCall.Preview && (request.Run.IsRollback || permit.Step.Preview is null))
                 return ([], Refusal.Of("stale_assignment", "the step has no preview"));
             var certificate = Certificate(permit, request, host, login);
+            using var correlation = VaultCorrelation.BeginStep(
+                request.Run.SessionId.Value, request.Run.StepNumber, request.Run.Attempt, ("worker", worker.Value), ("host", login.Name));
             var signed = await signer.Sign(permit.Tenant, certificate, request.PublicKey);
             if (signed.IsEmpty) return ([], Refusal.Of("credential_error", "there is no SSH CA yet: make it with cavra host ca"));
             var receipt = (await session.Report(worker, [Frame(request, login, certificate, signed)]))[0];
@@ -115,6 +117,7 @@ public sealed partial class LoginCertifier(IGrainFactory grains, ILoginSigner si
             Fingerprint = InventoryHost.FingerprintOf(request.PublicKey),
             Authorities = [.. signed.Select(s => s.Authority)],
             ValidUntil = certificate.ValidUntil,
+            VaultRequestId = signed[0].VaultRequestId,
         };
     }
 

@@ -58,7 +58,7 @@ public sealed record CredentialLease
     public string? VaultLeaseId { get; init; }
     public string? VaultAccessor { get; init; }
 
-    /// <summary>Vault's id of the request that gave the value: <c>request.id</c> in its audit log.</summary>
+    /// <summary>The read's <c>request.id</c> in Vault's audit log. Null after a refusal, for which Vault returns no id.</summary>
     public string? VaultRequestId { get; init; }
 #pragma warning restore CS1591
 
@@ -68,6 +68,16 @@ public sealed record CredentialLease
     /// <summary>Whose session it is; not part of the answer.</summary>
     [JsonIgnore]
     public TenantId Tenant { get; init; }
+
+    /// <summary>
+    /// When the server treats an open lease as abandoned. A Vault lease gets five minutes after the worker's last report, so that one late report
+    /// about a short lease does not revoke the token of a running step.
+    /// </summary>
+    public DateTimeOffset GetAbandonTime()
+    {
+        var silenceEnd = (RenewedAt ?? LeasedAt ?? GrantedAt).AddMinutes(5);
+        return VaultAccessor is not null && silenceEnd > ExpiresAt ? silenceEnd : ExpiresAt;
+    }
 
     /// <summary>A lease's name: one run of one step holds a credential at most once, so a value is handed out at most once under it.</summary>
     public static string IdOf(AssignmentId assignment, int step, int attempt, bool isRollback, string credential) =>

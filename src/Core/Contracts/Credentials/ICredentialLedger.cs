@@ -16,7 +16,8 @@ public interface ICredentialLedger
     Task<CredentialLease?> End(string leaseId, LeaseState state, string by, string? detail, DateTimeOffset now);
 
     /// <summary>
-    /// Open leases that nobody holds any more: their assignment has been over since <paramref name="since"/>, or their time ran out. At most 100.
+    /// Open leases that nobody holds any more: their assignment has been over since <paramref name="since"/>, or their
+    /// <see cref="CredentialLease.GetAbandonTime"/> has passed. At most 100.
     /// </summary>
     Task<IReadOnlyList<CredentialLease>> Left(DateTimeOffset since, DateTimeOffset now, CancellationToken cancellationToken);
 

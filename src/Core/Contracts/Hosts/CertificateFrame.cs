@@ -20,5 +20,6 @@ public sealed record CertificateFrame : SessionFrame
     [Id(7)] public required string Fingerprint { get; init; }
     [Id(8)] public required ImmutableArray<string> Authorities { get; init; }
     [Id(9)] public required DateTimeOffset ValidUntil { get; init; }
+    [Id(10)] public string? VaultRequestId { get; init; }
 #pragma warning restore CS1591
 }

@@ -1,6 +1,7 @@
 using Cavra.Actors.Runbooks;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Approvals;
+using Cavra.Actors.Credentials;
 using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Sessions;
@@ -80,6 +81,9 @@ public sealed record SessionView
 
     /// <summary>Identifies the open question of a manual step; send it with the answer. Absent while the run asks nothing, and in lists.</summary>
     [Id(50), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public long? QuestionId { get; init; }
+
+    /// <summary>Credentials whose revocation is not confirmed. Absent when there are none, in lists, and for a past moment.</summary>
+    [Id(60), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<LeaseGap> LeaseGaps { get; init; }
 }
 
 /// <summary>A directive that a paused session accepts.</summary>

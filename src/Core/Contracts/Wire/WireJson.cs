@@ -85,6 +85,7 @@ public static class WireJson
 [JsonSerializable(typeof(ServiceAccount))]
 [JsonSerializable(typeof(AgentStop))]
 [JsonSerializable(typeof(CredentialLease))]
+[JsonSerializable(typeof(ImmutableArray<CredentialLease>))]
 [JsonSerializable(typeof(RunComment))]
 [JsonSerializable(typeof(Investigation))]
 [JsonSerializable(typeof(Hook))]

@@ -9,8 +9,7 @@ public sealed partial class VaultClient
     {
         var operation = $"reading {mount}/{path}";
         var (apiPath, fieldPrefix) = await LocateKvSecretAsync(token, mount, path, operation, cancellationToken);
-        using var answer = await _connection.Send(
-            HttpMethod.Get, apiPath, token, null, operation, repeat: true, cancellationToken, fieldPrefix + field);
+        using var answer = await SendKvReadAsync(token, apiPath, fieldPrefix + field, operation, cancellationToken);
         var value = answer.Take(fieldPrefix + field)
             ?? throw new VaultException($"the secret {mount}/{path} has no text in the field {field}") { RequestId = answer.RequestId };
         // The lease_duration of version 1 is only a refresh hint, 32 days by default. There is no lease.
@@ -50,6 +49,20 @@ public sealed partial class VaultClient
             {
                 // The handler has moved on to the next node.
             }
+        }
+    }
+
+    private async Task<VaultAnswer> SendKvReadAsync(
+        VaultToken token, string path, string field, string operation, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await _connection.Send(HttpMethod.Get, path, token, null, operation, repeat: true, cancellationToken, field);
+        }
+        catch (VaultException error) when (error.Status == 400)
+        {
+            // Version 1 returns the value of a field named "error" as the error message, so the reason may be the secret.
+            throw new VaultException($"{operation}: Vault answered 400; if the secret has a field named 'error', rename it", error.Status);
         }
     }
 

@@ -24,20 +24,22 @@ internal sealed class CredentialLedger(DatabaseReads database) : ICredentialLedg
         VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15::timestamptz, $16)
         """;
 
-    // Only its own worker, only while it is open, and no step back.
+    // Only its own worker, only while it is open, and no step back. With 'fetching', earlier workers send the login's request id.
     private const string Change = $"""
         UPDATE credential_leases SET
             state = CASE $3 WHEN 'fetching' THEN state WHEN 'renewed' THEN state WHEN 'unproven' THEN state ELSE $3 END,
             detail = coalesce($5::text, detail),
             leased_at = CASE WHEN $3 = 'leased' THEN coalesce(leased_at, $4) ELSE leased_at END,
             ttl_s = CASE WHEN $3 IN ('leased', 'renewed') THEN $6 ELSE ttl_s END,
-            expires_at = CASE WHEN $3 IN ('leased', 'renewed', 'fetching') THEN greatest(expires_at, $4 + make_interval(secs => $6)) ELSE expires_at END,
+            expires_at = CASE WHEN $3 IN ('leased', 'renewed') THEN $4 + make_interval(secs => $6)
+                WHEN $3 = 'fetching' THEN greatest(expires_at, $4 + make_interval(secs => $6)) ELSE expires_at END,
             renewals = renewals + CASE WHEN $3 = 'renewed' THEN 1 ELSE 0 END,
             renewed_at = CASE WHEN $3 = 'renewed' THEN $4 ELSE renewed_at END,
             ended_at = CASE WHEN $3 IN ('revoked', 'failed') THEN $4 ELSE ended_at END,
             ended_by = CASE WHEN $3 IN ('revoked', 'failed') THEN 'worker:' || $2 ELSE ended_by END,
             vault_cluster = coalesce($7::text, vault_cluster), vault_lease_id = coalesce($8::text, vault_lease_id),
-            vault_accessor = coalesce($9::text, vault_accessor), vault_request_id = coalesce($10::text, vault_request_id)
+            vault_accessor = coalesce($9::text, vault_accessor),
+            vault_request_id = CASE WHEN $3 = 'fetching' THEN vault_request_id ELSE coalesce($10::text, vault_request_id) END
         WHERE lease_id = $1 AND worker_id = $2 AND state IN ('granted', 'leased')
         RETURNING {Columns}
         """;
@@ -48,7 +50,8 @@ internal sealed class CredentialLedger(DatabaseReads database) : ICredentialLedg
         """;
 
     private const string SelectLeft = $"""
-        SELECT {Columns} FROM credential_leases l WHERE state IN ('granted', 'leased') AND (expires_at < $2 OR EXISTS (
+        SELECT {Columns} FROM credential_leases l WHERE state IN ('granted', 'leased') AND (
+            (expires_at < $2 AND (vault_accessor IS NULL OR coalesce(renewed_at, leased_at, granted_at) < $2 - interval '5 minutes')) OR EXISTS (
             SELECT FROM agent_worker_assignments a WHERE a.assignment_id = l.assignment_id AND a.status IN ('released', 'failed') AND a.released_at < $1))
         ORDER BY expires_at LIMIT $3
         """;

@@ -22,7 +22,9 @@ internal sealed class InstallationCounts(DatabaseReads database) : IInstallation
             WHERE delivered_at IS NULL AND dead_at IS NULL GROUP BY connector
         UNION ALL SELECT 'notification_dead_letters', 'connector', connector, count(*) FROM outbox WHERE dead_at IS NOT NULL GROUP BY connector
         UNION ALL SELECT 'credential_leases_open', '', '', count(*) FROM credential_leases WHERE state IN ('granted', 'leased')
-        UNION ALL SELECT 'credential_lease_gaps', '', '', count(*) FROM credential_leases WHERE state = 'expired' AND ended_at > now() - interval '1 day'
+        UNION ALL SELECT 'credential_lease_gaps', '', '',
+            (SELECT count(*) FROM credential_leases WHERE state = 'expired' AND ended_at > now() - interval '1 day')
+            + (SELECT count(*) FROM credential_leases WHERE state IN ('granted', 'leased') AND detail IS NOT NULL)
         UNION ALL SELECT 'reminder_overdue_seconds', '', '', greatest(0, coalesce(extract(epoch FROM now() - min(deadline_at)), 0))
             FROM execution_sessions WHERE live
         """;

@@ -210,6 +210,10 @@ internal sealed record CertificateIssued : SessionEvent
     /// <summary>Of the SSH CAs that signed it.</summary>
     public required ImmutableArray<string> Authorities { get; init; }
     public required DateTimeOffset ValidUntil { get; init; }
+
+    /// <summary>The signing request's id in Vault's audit log, if Vault is the CA.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? VaultRequestId { get; init; }
 }
 
 /// <summary>What follows a rollback.</summary>

@@ -232,6 +232,7 @@ internal static partial class SessionMachine
                 Fingerprint = frame.Fingerprint,
                 Authorities = frame.Authorities,
                 ValidUntil = frame.ValidUntil,
+                VaultRequestId = frame.VaultRequestId,
             }
         );
         return turn.Done();

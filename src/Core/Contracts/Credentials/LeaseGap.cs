@@ -1,0 +1,21 @@
+namespace Cavra.Actors.Credentials;
+
+/// <summary>A credential that may still be valid after its step, because its revocation is not confirmed.</summary>
+/// <param name="LeaseId">The lease's id in the ledger.</param>
+/// <param name="CredentialId">The credential.</param>
+/// <param name="StepNumber">The step that held it.</param>
+/// <param name="State">The lease's state.</param>
+/// <param name="Detail">Why the revocation is not confirmed, if known.</param>
+[GenerateSerializer, Alias("cavra.lease-gap"), Immutable]
+public sealed record LeaseGap(string LeaseId, string CredentialId, int StepNumber, LeaseState State, string? Detail)
+{
+    /// <summary>The gaps among a run's leases. In a live run, an open lease without a reported problem is still in use.</summary>
+    public static ImmutableArray<LeaseGap> Find(IEnumerable<CredentialLease> leases, bool hasRunEnded) =>
+    [
+        .. leases
+            .Where(lease => lease.IsGap)
+            .Where(lease => hasRunEnded || lease.Detail is not null || lease.State is LeaseState.Expired or LeaseState.RevocationAsked)
+            .OrderBy(lease => lease.GrantedAt)
+            .Select(lease => new LeaseGap(lease.LeaseId, lease.CredentialId, lease.StepNumber, lease.State, lease.Detail)),
+    ];
+}

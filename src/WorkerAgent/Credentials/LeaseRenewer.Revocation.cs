@@ -1,0 +1,119 @@
+using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Leases;
+using Cavra.Actors.Credentials.Vault;
+using Cavra.Actors.WorkerAgent.Channel;
+
+namespace Cavra.Actors.WorkerAgent.Credentials;
+
+/// <summary>Revokes a step's leases and reports the outcome to the ledger.</summary>
+internal sealed partial class LeaseRenewer
+{
+    private const int MaxReportAttempts = 10;
+    private const string RevocationQueued =
+        "Vault revoked the token and will revoke its leases later; grant the worker update on sys/leases/revoke to confirm the revocation";
+
+    // Per Vault lease: null when the revocation is confirmed, otherwise why it failed.
+    private readonly Dictionary<string, string?> _revocations = new(StringComparer.Ordinal);
+
+    /// <summary>Wipes the values, revokes what Vault issued and reports to the ledger. The values go first, because the rest can be slow.</summary>
+    /// <param name="treeGone">Whether the step's processes are proven gone. If not, one of them may still hold a stored value.</param>
+    /// <param name="failure">Why the step did not get its credentials; null if it ran.</param>
+    internal async Task End(bool treeGone, string? failure)
+    {
+        await _over.CancelAsync();
+        await _renewing;
+        // The step can fail and end before the next renewal notices the expiry.
+        foreach (var lease in granted.Items.Where(lease => failure is null && IsLeasedAtVault(lease) && _plan.HasEnded(lease.LeaseId)))
+            MarkExpired(lease, "it was not renewed in time");
+        granted.Dispose();
+        foreach (var secret in _secrets.Values)
+            secret.Wipe();
+        await RevokeLeasesAsync();
+        var tokenProblem = await RevokeTokenAsync();
+        Dispose();
+        await ReportAsync([.. granted.Items.Select(lease => DescribeEnd(lease, treeGone, failure, tokenProblem))]);
+    }
+
+    private LeaseNote DescribeEnd(GrantedLease lease, bool treeGone, string? failure, string? tokenProblem)
+    {
+        if (lease.Source == CredentialSource.Local)
+            return treeGone
+                ? Note(lease, LeaseChange.Revoked)
+                : Note(lease, LeaseChange.Unproven) with { Detail = "a process of the step could not be killed and may still hold it" };
+        var wasRead = _secrets.ContainsKey(lease.LeaseId);
+        var wasAnswered = _revocations.TryGetValue(lease.LeaseId, out var leaseProblem);
+        var expiry = _expired.GetValueOrDefault(lease.LeaseId);
+        var (change, detail) = (leaseProblem ?? tokenProblem) is { } problem ? (LeaseChange.Unproven, problem)
+            : !wasRead && lease.LeaseId != _unanswered ? (LeaseChange.Failed, failure)
+            : wasAnswered || (wasRead && !IsLeasedAtVault(lease)) ? (LeaseChange.Revoked, expiry)
+            : (LeaseChange.RevocationAsked, expiry ?? RevocationQueued);
+        return Note(lease, change) with { Detail = Bounded(detail) };
+    }
+
+    /// <summary>
+    /// Revokes the leases one by one and waits for each. Vault's default policy does not allow that; the leases then end with the token, unconfirmed.
+    /// </summary>
+    private async Task RevokeLeasesAsync()
+    {
+        string? outage = null;
+        foreach (var lease in granted.Items.Where(IsLeasedAtVault))
+        {
+            using var correlation = Correlate(lease);
+            try
+            {
+                if (outage is null) await _session!.Client.Revoke(_session.Token, _secrets[lease.LeaseId].LeaseId, CancellationToken.None);
+                _revocations[lease.LeaseId] = outage;
+            }
+            catch (VaultException error) when (error.Status == 403)
+            {
+                return;
+            }
+            catch (VaultException error)
+            {
+                LogNotRevoked(log, run.SessionId.Value, run.StepNumber, error.Message);
+                _revocations[lease.LeaseId] = error.Message;
+                // Other failures concern one lease, such as a database user that cannot be dropped.
+                if (error.Status is null or 503) outage = error.Message;
+            }
+        }
+    }
+
+    /// <summary>Revokes the token, which also ends leases whose answers were lost. Returns the problem, or null.</summary>
+    private async Task<string?> RevokeTokenAsync()
+    {
+        using var correlation = Correlate();
+        try
+        {
+            if (_session is not null) await _session.RevokeTokenAsync(CancellationToken.None);
+            return null;
+        }
+        catch (VaultException error)
+        {
+            LogNotRevoked(log, run.SessionId.Value, run.StepNumber, error.Message);
+            return error.Message;
+        }
+    }
+
+    private async Task ReportAsync(ImmutableArray<LeaseNote> notes)
+    {
+        var backoff = new Backoff(Random.Shared);
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await server.NoteLeases(run, notes, CancellationToken.None);
+                return;
+            }
+            catch (Exception error) when (error is AgentServerException or ObjectDisposedException)
+            {
+                if (attempt == MaxReportAttempts || error is ObjectDisposedException or AgentServerException { IsFinal: true })
+                {
+                    LogNotTold(log, run.SessionId.Value, run.StepNumber, error.Message);
+                    return;
+                }
+            }
+
+            await Task.Delay(backoff.Next(), time, CancellationToken.None);
+        }
+    }
+}
