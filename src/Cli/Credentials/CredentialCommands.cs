@@ -14,10 +14,11 @@ internal static class CredentialCommands
     private static readonly string[] Environments = ["dev", "staging", "prod"];
 
     internal static Command Create(CliContext context) =>
-        new("credential", "Store, list and remove the credentials that steps may use.")
+        new("credential", "Store, list and remove the credentials that steps may use, and list their leases.")
         {
             Put(context),
             List(context),
+            LeaseList.Create(context),
             Remove(context),
             Rekey(context),
         };
@@ -37,16 +38,7 @@ internal static class CredentialCommands
         };
         scope.AcceptOnlyFromAmong(Environments);
         var capability = new Option<string?>("--capability") { Description = "A capability that the worker must have.", HelpName = "NAME" };
-        var kv = new Option<string?>("--vault-kv")
-        {
-            Description = "The value is a field of a Vault KV version 2 secret: secret/app/db#password.",
-            HelpName = "MOUNT/PATH#FIELD",
-        };
-        var database = new Option<string?>("--vault-database")
-        {
-            Description = "User and password are made by Vault's database engine for each lease: database/app-rw.",
-            HelpName = "MOUNT/ROLE",
-        };
+        var vault = new VaultSourceOptions();
         var command = new Command(
             "put",
             "Store a credential; its value is read from standard input, unless Vault has it. A value of several lines, e.g. a key file, is "
@@ -56,14 +48,15 @@ internal static class CredentialCommands
             id,
             scope,
             capability,
-            kv,
-            database,
+            vault.Kv,
+            vault.Database,
+            vault.Mount,
         };
         return command.Acting(context, "admin", async call =>
         {
-            var query = $"?scope={call.Value(scope)}{Part("capability", call.Value(capability))}{Source(call.Value(kv), call.Value(database))}";
-            var isLocal = call.Value(kv) is null && call.Value(database) is null;
-            using var value = isLocal ? await Read(context, call.Stop) : null;
+            var source = vault.ToQuery(call);
+            var query = $"?scope={call.Value(scope)}{Part("capability", call.Value(capability))}{source}";
+            using var value = source.Length == 0 ? await Read(context, call.Stop) : null;
             using var body = value is null
                 ? null
                 : new ReadOnlyMemoryContent(value.Memory) { Headers = { ContentType = new MediaTypeHeaderValue("application/octet-stream") } };
@@ -170,23 +163,6 @@ internal static class CredentialCommands
         if (value.GetSpan().EndsWith("\r"u8))
             value.Shorten(value.Length - 1);
     }
-
-    private static string Source(string? kv, string? database)
-    {
-        if (kv is not null && database is not null)
-            throw new CliFailureException("--vault-kv and --vault-database exclude each other.", ExitCodes.Usage);
-        if (database is not null)
-            return database.Split('/', 2) is [var engine, var role]
-                ? $"&source=vault_database{Part("vault_mount", engine)}{Part("vault_path", role)}"
-                : throw Form("--vault-database", "database/ROLE");
-        if (kv is null)
-            return "";
-        return kv.Split('#', 2) is [var place, var field] && place.Split('/', 2) is [var mount, var path]
-            ? $"&source=vault_kv{Part("vault_mount", mount)}{Part("vault_path", path)}{Part("vault_field", field)}"
-            : throw Form("--vault-kv", "secret/app/db#password");
-    }
-
-    private static CliFailureException Form(string option, string example) => new($"{option} must look like {example}.", ExitCodes.Usage);
 
     private static string Part(string name, string? value) => value is null ? "" : $"&{name}={Uri.EscapeDataString(value)}";
 

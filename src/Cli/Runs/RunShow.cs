@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Credentials;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Wire;
 
@@ -64,6 +65,7 @@ internal static class RunShow
 
         foreach (var step in session.Items("steps").Where(s => s.Text("rollback.state") == "failed"))
             printer.Line($"step {step.Text("step_number")} was not undone: its rollback {Failure(step.At("rollback"))}");
+        foreach (var line in LeaseList.DescribeGaps(session)) printer.Line(line);
         var isLong = session.Items("steps").Skip(StepSheet.MostShown).Any();
         foreach (var step in session.Items("steps").Where(s => isLong ? s.Items("hosts").Any(HostResult.HasFailed) : SaysMoreByHost(s)))
             Hosts(printer, step);

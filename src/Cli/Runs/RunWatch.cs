@@ -45,6 +45,7 @@ internal static class RunWatch
             return exitStatus ? ExitCodes.GoesOn : ExitCodes.Ok;
         }
         await view.CloseAsync();
+        foreach (var warning in watched.LeaseWarnings) call.Printer.Remark(warning);
         if (!call.Printer.Json) call.Printer.Line(watched.Verdict());
         return exitStatus ? ExitCodes.Mirror(watched.State) : ExitCodes.Ok;
     }

@@ -35,6 +35,8 @@ public sealed class CredentialCommandTests
     [InlineData("secret-value", "--scope", "moon")]
     [InlineData("", "--scope", "dev", "--vault-kv", "secret/app/db")]
     [InlineData("", "--scope", "dev", "--vault-kv", "a/b#c", "--vault-database", "database/r")]
+    [InlineData("secret-value", "--scope", "dev", "--vault-mount", "team/shop")]
+    [InlineData("", "--scope", "dev", "--vault-mount", "team/shop", "--vault-kv", "team/shopping/db#password")]
     public async Task Put_WhatCannotBe_AsksNothing(string input, params string[] options)
     {
         await using var api = await StandInApi.StartAsync();
@@ -43,6 +45,18 @@ public sealed class CredentialCommandTests
         (await cli.RunAsync(["credential", "put", "cred-a", .. options])).ShouldBe(2);
 
         api.Requests.ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData("kv&vault_mount=team%2Fshop&vault_path=db&vault_field=pw", "--vault-mount", "team/shop/", "--vault-kv", "team/shop/db#pw")]
+    [InlineData("database&vault_mount=team%2Fpg&vault_path=rw", "--vault-mount", "team/pg", "--vault-database", "team/pg/rw")]
+    [InlineData("database&vault_mount=team%2Fpg&vault_path=rw", "--vault-database", "team/pg/rw")]
+    public async Task Put_AMountWithASlash_IsSentWhole(string source, params string[] options)
+    {
+        await using var api = (await StandInApi.StartAsync()).On("PUT /api/v1/credentials/cred-a?scope=dev&source=vault_" + source, Stored, 201);
+        using var cli = new CliRun(api);
+
+        (await cli.RunAsync(["credential", "put", "cred-a", "--scope", "dev", .. options])).ShouldBe(0, cli.Error);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Cavra.Actors.Cli.Credentials;
 using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Runs.Watching;
@@ -85,6 +86,7 @@ internal sealed class WatchedRun
         Detail = session.Text("detail");
         StoppedBy = session.Text("stopped_by");
         Worker = session.Text("worker_id");
+        LeaseWarnings = [.. LeaseList.DescribeGaps(session)];
         WaysOn = [.. Runs.WaysOn.Of(session)];
         _current = session.Number("current_step") ?? 1;
         _asksToUndo = session.Items("steps").Any(s => s.Text("rollback.state") == "pending");
@@ -150,6 +152,9 @@ internal sealed class WatchedRun
 
     /// <summary>What a person may type now that the run is paused, as the API said it last.</summary>
     internal IReadOnlyList<string> WaysOn { get; private set; } = [];
+
+    /// <summary>Warnings about credentials that may still be valid, from the last read of the run.</summary>
+    internal IReadOnlyList<string> LeaseWarnings { get; private set; } = [];
 
     /// <summary>Whether it is paused because a step asks people.</summary>
     internal bool Asks => State == "paused" && (_asksToUndo || (Reason.Length == 0 && Next is { Asks: true }));

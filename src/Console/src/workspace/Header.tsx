@@ -10,6 +10,7 @@ import { Actions } from './Actions'
 import { Asker } from './Asker'
 import { Cause } from './Cause'
 import { GivenInputs } from './GivenInputs'
+import { LeaseGaps } from './LeaseGaps'
 import type { SessionStream } from './stream'
 import { Took } from './Took'
 import { Tools } from './Tools'
@@ -73,6 +74,7 @@ export function Header({ session, stream, then, wait, comments, onError, onComme
         <GivenInputs session={session} />
         {then === undefined && <Tools session={session} comments={comments} onComment={onComment} />}
       </div>
+      {then === undefined && <LeaseGaps session={session} />}
     </header>
   )
 }

@@ -1,0 +1,52 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+
+namespace Cavra.Actors.Cli.Credentials;
+
+/// <summary>The options of <c>cavra credential put</c> that locate a credential in Vault.</summary>
+internal sealed class VaultSourceOptions
+{
+    internal Option<string?> Kv { get; } = new("--vault-kv")
+    {
+        Description = "The value is a field of a Vault KV secret, version 1 or 2: secret/app/db#password.",
+        HelpName = "MOUNT/PATH#FIELD",
+    };
+
+    internal Option<string?> Database { get; } = new("--vault-database")
+    {
+        Description = "User and password are made by Vault's database engine for each lease: database/app-rw.",
+        HelpName = "MOUNT/ROLE",
+    };
+
+    internal Option<string?> Mount { get; } = new("--vault-mount")
+    {
+        Description = "Which part of the --vault-kv or --vault-database path is the mount: --vault-mount team/shop --vault-kv team/shop/db#password.",
+        HelpName = "MOUNT",
+    };
+
+    /// <summary>The query parameters for the options, or an empty string for the sealed store.</summary>
+    internal string ToQuery(ApiCall call) => (call.Value(Kv), call.Value(Database), call.Value(Mount)?.Trim('/')) switch
+    {
+        (null, null, null) => "",
+        (null, null, _) => throw Usage("--vault-mount needs --vault-kv or --vault-database."),
+        (not null, not null, _) => throw Usage("--vault-kv and --vault-database exclude each other."),
+        // A role name has no slash, so everything before the last one is the mount.
+        (null, { } role, var mount) => "&source=vault_database" + SplitPath(role, mount, role.LastIndexOf('/'), "--vault-database", "database/ROLE"),
+        ({ } kv, null, var mount) => kv.Split('#', 2) is [var path, var field]
+            ? "&source=vault_kv" + SplitPath(path, mount, path.IndexOf('/', StringComparison.Ordinal), "--vault-kv", "secret/app/db#password")
+                + "&vault_field=" + Uri.EscapeDataString(field)
+            : throw Usage("--vault-kv must look like secret/app/db#password."),
+    };
+
+    private static string SplitPath(string path, string? mount, int defaultMountLength, string option, string example)
+    {
+        if (mount is not null && !path.StartsWith(mount + "/", StringComparison.Ordinal))
+            throw Usage($"{option} '{path}' does not start with the mount '{mount}'. Give the full path: {mount}/{path}");
+        var length = mount?.Length ?? defaultMountLength;
+        return length > 0
+            ? $"&vault_mount={Uri.EscapeDataString(path[..length])}&vault_path={Uri.EscapeDataString(path[(length + 1)..])}"
+            : throw Usage($"{option} must look like {example}.");
+    }
+
+    private static CliFailureException Usage(string message) => new(message, ExitCodes.Usage);
+}
