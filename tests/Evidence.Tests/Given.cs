@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Compression;
+using Cavra.Actors.Credentials;
 using Cavra.Actors.Evidence.Anchors;
 using Cavra.Actors.Evidence.Bundles;
 using Cavra.Actors.Evidence.Signing;
@@ -8,6 +9,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Evidence.Tests;
 
@@ -39,6 +41,31 @@ internal sealed class Given : IDisposable
 
     /// <summary>What bundles have as <c>policy.json</c>.</summary>
     public string Policy { get; init; } = """{"plan":{}}""";
+
+    /// <summary>What bundles have as <c>credentials.json</c>.</summary>
+    public ImmutableArray<CredentialLease> Leases { get; set; } = [];
+
+    /// <summary>The period of archives.</summary>
+    public (DateTimeOffset Since, DateTimeOffset Until) Period { get; init; } = (T0.AddDays(-30), T0);
+
+    /// <summary>A revoked Vault lease of step 1.</summary>
+    public static CredentialLease Lease(string credential) => new()
+    {
+        LeaseId = "asg-7-1/1/1/" + credential,
+        CredentialId = credential,
+        CredentialVersion = 1,
+        Source = CredentialSource.VaultKv,
+        SessionId = Session,
+        StepNumber = 1,
+        Attempt = 1,
+        IsRollback = false,
+        AssignmentId = new("asg-7-1"),
+        WorkerId = new("w1"),
+        State = LeaseState.Revoked,
+        TtlS = 300,
+        GrantedAt = T0,
+        ExpiresAt = T0.AddMinutes(5),
+    };
 
     /// <summary>The session of all these tests: a start, output of two steps on both streams, an end.</summary>
     public static ImmutableArray<StoredEvent> History(int count = 12, string words = "hello", SessionId? session = null)
@@ -122,7 +149,8 @@ internal sealed class Given : IDisposable
                 default
             );
             await bundle.Add(MemberNames.Events, Lines(events), default);
-            foreach (var name in new[] { MemberNames.Approvals, MemberNames.Credentials }) await bundle.Add(name, Utf8("[]"), default);
+            await bundle.Add(MemberNames.Approvals, Utf8("[]"), default);
+            await bundle.Add(MemberNames.Credentials, JsonSerializer.SerializeToUtf8Bytes(Leases, WireJson.Options), default);
             await bundle.Add(MemberNames.Policy, Utf8(Policy), default);
             foreach (var (member, bytes) in Outputs(events)) await bundle.Add(member, bytes, default);
             await bundle.Add(MemberNames.Anchor, new AnchorMember("anchor.log", anchor.Text).ToBytes(), default);
@@ -170,8 +198,8 @@ internal sealed class Given : IDisposable
                     CreatedAt = T0,
                     CreatedBy = "audrey",
                     Kid = Key.KeyId,
-                    Since = T0.AddDays(-30),
-                    Until = T0,
+                    Since = Period.Since,
+                    Until = Period.Until,
                     Runs = [.. sessions.Select(s => new ArchivedRun(s, MemberNames.Bundle(s)))],
                     Members = members,
                 }.ToBytes(),

@@ -22,6 +22,7 @@ internal static class EvidenceControl
                 + "3 the signing key is not trusted, 4 the archive is not intact or not whole.");
         foreach (var make in Control.All) command.Add(Create(context, make));
         command.Add(HostLoginsControl.OfArchive(context));
+        command.Add(VaultReadsControl.Create(context));
         return command;
     }
 

@@ -43,6 +43,7 @@ internal static class EvidenceVerify
                 + $"made {manifest.CreatedAt:yyyy-MM-dd HH:mm:ss} UTC for {manifest.CreatedBy}";
         if (result.Archive is { } archive) yield return ArchiveWords.Summary(archive);
         foreach (var note in result.Notes) yield return note;
+        foreach (var warning in result.Warnings) yield return "warning: " + warning;
         foreach (var finding in result.Findings) yield return $"{finding.Where}: {finding.What}";
     }
 

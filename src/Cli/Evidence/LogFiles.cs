@@ -4,14 +4,13 @@ using Cavra.Actors.Evidence.Verification;
 
 namespace Cavra.Actors.Cli.Evidence;
 
-/// <summary>Reads collected system logs: plain or gzip files, and folders of them. Whatever cannot be read is reported to the control.</summary>
+/// <summary>Reads collected logs: plain or gzip files, and folders of them. Whatever cannot be read is reported to the control.</summary>
 internal static class LogFiles
 {
-    private const int MaxLineLength = 256 << 10;
     private const int MaxDepth = 32;
 
     /// <summary>Passes the lines of all files to the control.</summary>
-    internal static void Read(CliContext context, IReadOnlyList<string> paths, HostLogins control)
+    internal static void Read(CliContext context, IReadOnlyList<string> paths, ILogConsumer control)
     {
         var visited = new HashSet<string>(StringComparer.Ordinal);
         foreach (var path in paths)
@@ -22,7 +21,7 @@ internal static class LogFiles
         }
     }
 
-    private static void ReadPath(string path, int depth, HashSet<string> visited, HostLogins control)
+    private static void ReadPath(string path, int depth, HashSet<string> visited, ILogConsumer control)
     {
         try
         {
@@ -40,7 +39,7 @@ internal static class LogFiles
         }
     }
 
-    private static void ReadFolder(string path, int depth, HashSet<string> visited, HostLogins control)
+    private static void ReadFolder(string path, int depth, HashSet<string> visited, ILogConsumer control)
     {
         var folder = Path.TrimEndingDirectorySeparator(ResolveLink(path));
         if (!visited.Add(folder)) return;
@@ -50,12 +49,12 @@ internal static class LogFiles
 
     private static string ResolveLink(string path) => new FileInfo(path).ResolveLinkTarget(returnFinalTarget: true)?.FullName ?? path;
 
-    private static void ReadFile(string path, HostLogins control)
+    private static void ReadFile(string path, ILogConsumer control)
     {
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
         using Stream content = IsGzip(file) ? new GZipStream(file, CompressionMode.Decompress) : file;
         using var reader = new StreamReader(content, Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
-        control.ReadFile(path, BoundedLines.Of(reader, MaxLineLength));
+        control.ReadFile(path, BoundedLines.Of(reader, control.MaxLineLength));
     }
 
     private static bool IsGzip(FileStream file)

@@ -53,6 +53,18 @@ public sealed class EvidenceControlTests : IDisposable
     }
 
     [Fact]
+    public async Task Verify_WarnsOfEachUnconfirmedRevocationInAnArchive_WhichStaysIntact()
+    {
+        _given.Leases = [Given.Lease("cred-a"), Given.Lease("cred-b") with { State = Actors.Credentials.LeaseState.Expired, Detail = "sealed" }];
+        var key = _cli.File("key.pem", _given.Key.PublicKey.Pem);
+
+        (await _cli.RunAsync("evidence", "verify", await Archive("anna"), "--key", key)).ShouldBe(0, _cli.Out);
+
+        _cli.Out.ShouldContain("warning: run 7: the revocation of credential cred-b of step 1 is not confirmed (expired): sealed");
+        _cli.Out.ShouldNotContain("cred-a");
+    }
+
+    [Fact]
     public async Task HostLogins_WithoutALog_SaysHowToGetOne_AndComparesAFolder()
     {
         var archive = await Archive("anna");

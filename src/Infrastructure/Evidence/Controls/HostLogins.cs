@@ -9,7 +9,7 @@ namespace Cavra.Actors.Evidence.Controls;
 /// Every login that hosts tell of was one of a run. A certificate names its run; other logins are a run's when it was acting on the host as that
 /// account at that moment. The hosts' logs come from files, and from runs that read them.
 /// </summary>
-public sealed class HostLogins : Control
+public sealed class HostLogins : Control, ILogConsumer
 {
     /// <summary>The runbook whose runs read the logs of hosts.</summary>
     public const string ReadingRunbook = "rb-host-logins";
@@ -53,16 +53,19 @@ public sealed class HostLogins : Control
     /// <inheritdoc/>
     public override IReadOnlyCollection<string> Limits => _limits;
 
+    /// <inheritdoc/>
+    public int MaxLineLength => 256 << 10;
+
     /// <summary>Whether there was any log, even an unreadable one.</summary>
     public bool HasLogs => _log.Hosts.Count > 0 || _log.Problems.Any() || _runLogs.FailedHosts.Any();
 
     /// <summary>Reads a single log line.</summary>
     public void Read(string line) => _log.Read("log", [line]);
 
-    /// <summary>Reads a log file. A null line stands for one that is too long.</summary>
+    /// <inheritdoc/>
     public void ReadFile(string name, IEnumerable<string?> lines) => _log.Read(name, lines);
 
-    /// <summary>Records a file that could not be read to its end.</summary>
+    /// <inheritdoc/>
     public void ReportUnreadable(string name, string reason) => _log.Report($"{name}: {reason}");
 
     /// <summary>Reads the logs that a run of <see cref="ReadingRunbook"/> printed.</summary>

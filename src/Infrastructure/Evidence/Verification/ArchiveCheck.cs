@@ -16,6 +16,7 @@ internal sealed class ArchiveCheck
     private readonly IReadOnlyCollection<EvidencePublicKey> _trusted;
     private readonly List<Finding> _findings = [];
     private readonly List<string> _notes = [];
+    private readonly List<string> _warnings = [];
     private readonly SignedMembers _members;
     private readonly List<string> _bundles;
     private readonly List<AnchoredChain> _chains = [];
@@ -67,6 +68,7 @@ internal sealed class ArchiveCheck
             BreakGlasses = _breakGlasses,
             PolicyChanges = _policyChanges,
             Notes = [.. _notes],
+            Warnings = [.. _warnings],
             KeyId = manifest?.Kid,
         };
     }
@@ -87,7 +89,7 @@ internal sealed class ArchiveCheck
         }
 
         _notes.Add($"{_bundles.Count} bundles; no signed list says which runs belong, and {MemberNames.Runs} is not signed");
-        return new(Judge(Verdict.Unlisted), [.. _findings]) { Notes = [.. _notes] };
+        return new(Judge(Verdict.Unlisted), [.. _findings]) { Notes = [.. _notes], Warnings = [.. _warnings] };
     }
 
     private void Member(ManifestMember member, ArchiveManifest manifest)
@@ -124,6 +126,7 @@ internal sealed class ArchiveCheck
             using var zip = new ZipArchive(file, ZipArchiveMode.Read, leaveOpen: true);
             var check = new BundleCheck(PackedFiles.Of(zip), _trusted, _hashes, _reading);
             var result = check.Run();
+            _warnings.AddRange(result.Warnings);
             _isTrusted &= result.Verdict != Verdict.NotTrusted;
             _findings.AddRange(result.Findings.Select(f => f with { Where = $"{name}, {f.Where}" }));
             if (result.Manifest is { } run && (run.SessionId != MemberNames.ReadBundle(name) || (tenant is not null && run.TenantId != tenant)))

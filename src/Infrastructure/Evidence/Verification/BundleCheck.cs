@@ -1,8 +1,10 @@
 using System.IO.Compression;
+using Cavra.Actors.Credentials;
 using Cavra.Actors.Evidence.Anchors;
 using Cavra.Actors.Evidence.Bundles;
 using Cavra.Actors.Evidence.Signing;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Evidence.Verification;
 
@@ -17,9 +19,11 @@ internal sealed class BundleCheck
     private readonly IReadOnlyCollection<EvidencePublicKey> _trusted;
     private readonly List<Finding> _findings = [];
     private readonly List<string> _notes = [];
+    private readonly List<string> _warnings = [];
     private readonly SignedMembers _members;
     private readonly ChainHashes? _hashes;
     private readonly RunReading? _reading;
+    private ImmutableArray<CredentialLease> _leases = [];
 
     /// <summary>Takes the files of a bundle.</summary>
     /// <param name="hashes">Keeps the chain for a comparison with anchor files; null when there are none.</param>
@@ -49,11 +53,12 @@ internal sealed class BundleCheck
             var walk = new EventWalk(new TenantId(manifest.TenantId), new SessionId(manifest.SessionId), _reading);
             foreach (var member in manifest.Members) Member(member, manifest, walk);
             if (_findings.Count == 0) Agreement(manifest, walk);
+            if (_findings.Count == 0) ReadLeases(manifest);
             if (_findings.Count > 0) verdict = Verdict.Tampered;
             else if (_reading is not null && walk.IsKept) Tell(_reading, manifest, walk);
         }
 
-        return new(verdict, [.. _findings]) { Manifest = manifest, Notes = [.. _notes], KeyId = manifest?.Kid };
+        return new(verdict, [.. _findings]) { Manifest = manifest, Notes = [.. _notes], Warnings = [.. _warnings], KeyId = manifest?.Kid };
     }
 
     private void Found(string where, string what) => _findings.Add(new(where, what));
@@ -61,7 +66,25 @@ internal sealed class BundleCheck
     private void Tell(RunReading reading, Manifest manifest, EventWalk walk)
     {
         using var policy = JsonDocument.Parse(_members.Small(MemberNames.Policy, SmallMemberLimit));
-        reading.Take(new(manifest, walk.Kept, policy.RootElement));
+        reading.Take(new(manifest, walk.Kept, policy.RootElement) { Leases = _leases });
+    }
+
+    private void ReadLeases(Manifest manifest)
+    {
+        if (_members.Small(MemberNames.Credentials, SmallMemberLimit) is not { } ledger) return;
+        try
+        {
+            _leases = JsonSerializer.Deserialize<ImmutableArray<CredentialLease>>(ledger, WireJson.Options);
+        }
+        catch (JsonException)
+        {
+            // It is signed, so a later release wrote it.
+            _warnings.Add($"run {manifest.SessionId}: this release cannot read {MemberNames.Credentials}, so its leases were not checked");
+        }
+
+        foreach (var gap in LeaseGap.Find(_leases, manifest.Ended))
+            _warnings.Add($"run {manifest.SessionId}: the revocation of credential {gap.CredentialId} of step {gap.StepNumber} is not confirmed "
+                + $"({gap.State.WireName()}){(gap.Detail is null ? "" : ": " + gap.Detail)}");
     }
 
     private void Member(ManifestMember member, Manifest manifest, EventWalk walk)

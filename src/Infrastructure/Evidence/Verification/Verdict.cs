@@ -40,6 +40,9 @@ public sealed record CheckResult(Verdict Verdict, ImmutableArray<Finding> Findin
     /// <summary>The key that the manifest is signed with.</summary>
     public string? KeyId { get; init; }
 
+    /// <summary>Problems that intact evidence records, such as an unconfirmed revocation. They do not change the verdict.</summary>
+    public ImmutableArray<string> Warnings { get; init; } = [];
+
     /// <summary>What was looked at, for people.</summary>
     public ImmutableArray<string> Notes { get; init; } = [];
 }

@@ -1,0 +1,39 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Evidence.Controls;
+
+namespace Cavra.Actors.Cli.Evidence;
+
+/// <summary><c>cavra evidence control vault-reads</c>: compares Vault's audit log with an archive.</summary>
+internal static class VaultReadsControl
+{
+    internal static Command Create(CliContext context)
+    {
+        var file = new Argument<string>("ARCHIVE") { Description = "A file of cavra evidence archive." };
+        var logs = new Argument<string[]>("LOG")
+        {
+            Description = "Files of Vault's audit device, plain or gzip, or folders of them.",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        var paths = new Option<string[]>("--path")
+        {
+            Description = "Only reads whose Vault API path starts with this, such as secret/data/cavra/ or database/creds/. May be repeated.",
+            HelpName = "PREFIX",
+        };
+        var (proof, output, trust) = (EvidenceControl.Proof(), ApiCommand.CreateOutput(), new EvidenceTrust(context));
+        var command = new Command("vault-reads", "Did every read of a Vault secret belong to a run?") { file, logs, paths, proof, output };
+        foreach (var option in trust.Options) command.Add(option);
+        if (!ManagedProgram.IsThis) return command.ByManagedProgram();
+        command.SetAction(parsed =>
+        {
+            var prefixes = (parsed.GetValue(paths) ?? []).Select(path => path.TrimStart('/')).ToList();
+            if (prefixes.Find(prefix => prefix.Contains('*', StringComparison.Ordinal)) is { } pattern)
+                throw new CliFailureException($"--path '{pattern}' is a prefix, not a pattern: remove the *.", ExitCodes.Usage);
+            var control = new VaultReads(prefixes, consumer => LogFiles.Read(context, parsed.GetValue(logs)!, consumer));
+            var result = trust.Check(parsed, parsed.GetValue(file)!, new(control.Take));
+            return EvidenceControl.Answer(new Printer(context, parsed.GetValue(output) == "json"), control, result, parsed.GetValue(proof));
+        });
+        return command;
+    }
+}
