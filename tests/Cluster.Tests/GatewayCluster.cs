@@ -15,6 +15,7 @@ public sealed class GatewayCluster : IAsyncLifetime
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-gateway-").FullName;
     private readonly WorkerAuthority _authority = WorkerAuthority.Create(DateTimeOffset.UtcNow.AddYears(-2));
     private readonly List<CertificateFiles> _opened = [];
+    private readonly Dictionary<string, (string Certificate, string Key)> _workerFiles = [];
     private string _trustedFile = "";
 
     internal WholeCluster Cluster { get; private set; } = null!;
@@ -55,10 +56,19 @@ public sealed class GatewayCluster : IAsyncLifetime
     {
         var issued = (signer ?? _authority).IssueWorker(worker, tenant, issuedAt ?? DateTimeOffset.UtcNow);
         var (certificate, key, trusted) = (WriteFile(issued.CertificatePem), WriteFile(issued.KeyPem), WriteFile(_authority.CertificatePem));
+        _workerFiles[worker] = (certificate, key);
         _opened.Add(new CertificateFiles("worker", certificate, key, trusted, TimeProvider.System, _ => null));
         var silos = Cluster.Servers.Silos.Select(silo => silo.GetRequiredService<ILocalSiloDetails>()).ToList();
         var gateways = silos.Select(silo => new DnsEndPoint("127.0.0.1", silo.GatewayAddress.Endpoint.Port));
         return new(worker, [.. gateways], silos[0].ClusterId, _opened[^1]) { ConfigureServices = JoinInMemoryNetwork };
+    }
+
+    /// <summary>Signs a worker's key again, and reloads its files without waiting for their timer.</summary>
+    internal void Renew(GrainClientOptions options, string tenant)
+    {
+        var (certificate, key) = _workerFiles[options.Worker];
+        File.WriteAllText(certificate, _authority.IssueWorker(options.Worker, tenant, DateTimeOffset.UtcNow, File.ReadAllText(key)).CertificatePem);
+        options.Certificates.Look();
     }
 
     /// <summary>Replaces the CA file of the silos, and reloads it without waiting for their timer.</summary>

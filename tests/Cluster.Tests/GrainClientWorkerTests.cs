@@ -115,6 +115,21 @@ public sealed class GrainClientWorkerTests(GatewayCluster gateway) : IClassFixtu
     }
 
     [Fact]
+    public async Task RenewedCertificate_IsPresentedOnANewConnection()
+    {
+        var options = gateway.Enroll("renewed", tenant: "before");
+        await using var server = CreateServer(options);
+        await server.Register(Registration, default);
+        await using var link = await server.Connect(default);
+
+        gateway.Renew(options, tenant: "after");
+
+        await Should.ThrowAsync<AgentServerException>(() => link.Receive(default).AsTask().WaitAsync(WholeCluster.Patience));
+        await server.Register(Registration, default);
+        (await Cluster.Worker("renewed").View()).ShouldNotBeNull().Tenants.ShouldBe([new("after")]);
+    }
+
+    [Fact]
     public async Task RemovedCa_DisconnectsItsWorkers()
     {
         await using var own = new GatewayCluster();
