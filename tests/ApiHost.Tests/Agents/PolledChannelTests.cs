@@ -58,6 +58,11 @@ public sealed class PolledChannelTests(ApiFixture fixture)
     {
         var tenant = fixture.NewTenant();
         await using var socket = await tenant.Worker("both-1");
+        // The WebSocket handshake completes before the worker's grain knows the channel, which would then be the later one.
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
+        while ((await tenant.Viewer.Get("/api/v1/workers/both-1"))["transport"].ValueKind == JsonValueKind.Null)
+            await poll.WaitForNextTickAsync(timeout.Token);
         var opened = await socket.Http.PostRaw("/api/v1/agent/both-1/frames", "[]");
         opened.Status.ShouldBe(200, opened.Text);
         (await socket.Closed()).Reason.ShouldBe("replaced by a later channel");
