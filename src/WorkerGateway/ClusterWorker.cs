@@ -80,14 +80,14 @@ public sealed partial class ClusterWorker(
         // Steps that see the machine could look for what makes its process a member of the cluster: key, password of the database.
         if (options.HostAccess != HostAccess.None)
             throw new AgentStartException(
-                "CAVRA_WORKER__HOST_ACCESS must be none for a host with the role worker; run a worker agent on that machine instead"
+                "CAVRA_WORKER__HOST_ACCESS must be none on a server with the worker role; run a standalone worker on that machine instead"
             );
         return options with { PrivatePaths = [.. options.PrivatePaths, .. host.SecretFiles] };
     }
 
-    [LoggerMessage(5315, LogLevel.Information, "Worker {WorkerId} runs as a client of the cluster; sandbox profiles: {Profiles}")]
+    [LoggerMessage(5315, LogLevel.Information, "Worker {WorkerId} is running as a cluster client; sandbox profiles: {Profiles}")]
     private partial void Started(string workerId, string profiles);
 
-    [LoggerMessage(5316, LogLevel.Information, "Worker {WorkerId} drains")]
+    [LoggerMessage(5316, LogLevel.Information, "Worker {WorkerId} is draining")]
     private partial void Draining(string workerId);
 }

@@ -9,7 +9,7 @@ namespace Cavra.Actors.WorkerGateway;
 internal sealed record EngineKind(TransportChannel Transport, string Key, string Server)
 {
     /// <summary>The engine inside an API host: it takes only sessions started while worker orchestration is off.</summary>
-    public static EngineKind InsideHost { get; } = new(TransportChannel.InProcess, "in-process", "this host");
+    public static EngineKind InsideHost { get; } = new(TransportChannel.InProcess, "in-process", "this server");
 
     /// <summary>Whether it is the engine inside an API host.</summary>
     public bool IsInsideHost => Transport == TransportChannel.InProcess;

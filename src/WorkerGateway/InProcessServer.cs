@@ -94,7 +94,7 @@ internal sealed class InProcessServer(
     /// <inheritdoc/>
     public async Task<byte[]> LoadFile(SessionId session, string sha256, CancellationToken cancellationToken) =>
         await Call(() => files.Load(client, session, sha256, cancellationToken))
-        ?? throw new AgentServerException("not_found", "the session has no such file");
+        ?? throw new AgentServerException("not_found", "the file was not found in this run");
 
     /// <inheritdoc/>
     public async Task<KeptFileRoom> RoomForFiles(SessionId session, CancellationToken cancellationToken)
@@ -113,7 +113,7 @@ internal sealed class InProcessServer(
 
     /// <inheritdoc/>
     public async Task Drain(CancellationToken cancellationToken) =>
-        Refuse(await Call(() => Grain.Drain(Actor.Worker(client.Worker, new TenantId("*")), "the host stops")));
+        Refuse(await Call(() => Grain.Drain(Actor.Worker(client.Worker, new TenantId("*")), "the server is shutting down")));
 
     /// <inheritdoc/>
     public async Task<bool> Unregister(CancellationToken cancellationToken) => (await Call(Grain.Unregister)).Refusal is null;

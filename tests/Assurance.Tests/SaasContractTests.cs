@@ -87,7 +87,7 @@ public sealed class SaasContractTests
     [Theory]
     [InlineData("""{"tenant_id":"t","worker_mod":"live"}""", "worker_mod is not a known field; did you mean worker_mode?")]
     [InlineData("""{"tenant_id":"t","payload":{"worker_mode":"fast"}}""", "payload.worker_mode must be one of: dry_run, live, shadow, unknown")]
-    [InlineData("""{"tenant_id":"t","worker_mode":"live","payload":{"worker_mode":"dry_run"}}""", "payload.worker_mode says something else than worker_mode")]
+    [InlineData("""{"tenant_id":"t","worker_mode":"live","payload":{"worker_mode":"dry_run"}}""", "payload.worker_mode conflicts with worker_mode")]
     [InlineData("""{"tenant_id":"t","payload":[]}""", "payload must be an object")]
     [InlineData(
         """{"tenant_id":"t","operation":"saas_billing"}""",
@@ -106,8 +106,8 @@ public sealed class SaasContractTests
         """{"tenant_id":"t","handoff_status":"done"}""",
         "handoff_status must be one of: blocked, planned, ready, requires_private_service, unknown"
     )]
-    [InlineData("""{"tenant_id":"t","required_checks":[]}""", "required_checks must be a non-empty list of at most 100 texts")]
-    [InlineData("""{"tenant_id":"t","worker_targets":[1]}""", "worker_targets must hold texts of 1 to 200 characters")]
+    [InlineData("""{"tenant_id":"t","required_checks":[]}""", "required_checks must be a non-empty list of at most 100 strings")]
+    [InlineData("""{"tenant_id":"t","worker_targets":[1]}""", "worker_targets must contain strings of 1 to 200 characters")]
     public void WrongField_IsNamed(string body, string message) =>
         Should.Throw<ContractViolationException>(() => Handoff(body)).Message.ShouldBe(message);
 

@@ -158,10 +158,11 @@ internal sealed record ApiSettings : ServerSettings
         )
             throw new SettingException(
                 needsIssuer.Variable,
-                $"needs an issuer to sign in at: set {HostSettings.Issuer.Variable} to its address and {ServerSettingTable.Jwks.Variable} to its keys"
+                $"requires an identity provider: set {HostSettings.Issuer.Variable} to its issuer URL and {ServerSettingTable.Jwks.Variable} to "
+                    + "the location of its signing keys"
             );
         if (settings.ConsoleSecret is { } file && !File.Exists(file))
-            throw new SettingException(HostSettings.ConsoleSecret.Variable, $"names {file}, which does not exist");
+            throw new SettingException(HostSettings.ConsoleSecret.Variable, $"refers to {file}, which does not exist");
         // Tokens of the development issuer lie in a file, and the API speaks plain HTTP: neither is for a network unless somebody says that he knows.
         if (
             !IPAddress.IsLoopback(settings.ApiAddress)
@@ -169,7 +170,9 @@ internal sealed record ApiSettings : ServerSettings
         )
             throw new SettingException(
                 ServerSettingTable.ApiAddress.Variable,
-                $"is {settings.ApiAddress}, beyond this machine, and the tokens are the development issuer's. Set {ServerSettingTable.Jwks.Variable} to your issuer's keys, or {HostSettings.DevelopmentAnywhere.Variable}=true where nobody else reaches the port"
+                $"is {settings.ApiAddress}, which other machines can reach, but the server uses development tokens. "
+                    + $"Set {ServerSettingTable.Jwks.Variable} to your identity provider's keys, "
+                    + $"or set {HostSettings.DevelopmentAnywhere.Variable}=true if the port is on a private network that only you can reach"
             );
         return settings;
     }

@@ -26,7 +26,7 @@ internal sealed class DashboardRoutes(SiloSettings settings, DashboardCookie coo
             .Post(
                 "/dashboard",
                 Open,
-                new RouteDoc("Let this browser read the Orleans dashboard, for an hour at most")
+                new RouteDoc("Grant this browser read access to the Orleans dashboard for up to one hour")
                 {
                     AnswerExample = """{"address":"/orleans/","expires_at":"2026-01-01T13:00:00Z"}""",
                     Codes = ["not_found"],
@@ -42,7 +42,7 @@ internal sealed class DashboardRoutes(SiloSettings settings, DashboardCookie coo
             return ProblemAnswer.Write(
                 context,
                 "not_found",
-                $"The Orleans dashboard is off. {SettingTable.Dashboard.Variable}=true on all hosts switches it on."
+                $"The Orleans dashboard is disabled. To enable it, set {SettingTable.Dashboard.Variable}=true on all servers."
             );
         var end = cookie.Give(context, Caller.Of(context), Authenticator.Bearer(context.Request)!);
         context.Response.Headers.CacheControl = "no-store";
@@ -65,7 +65,7 @@ internal sealed class DashboardRoutes(SiloSettings settings, DashboardCookie coo
         headers["Cross-Origin-Opener-Policy"] = "same-origin";
         // It calls methods of any grain by its key, another tenant's too.
         return invocation.HttpContext.Request.Path.Value!.EndsWith("/GrainState", StringComparison.OrdinalIgnoreCase)
-            ? Results.Problem("The state of grains is not shown.", statusCode: StatusCodes.Status403Forbidden)
+            ? Results.Problem("Viewing grain state is disabled.", statusCode: StatusCodes.Status403Forbidden)
             : await next(invocation);
     }
 }

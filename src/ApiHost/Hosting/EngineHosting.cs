@@ -24,7 +24,7 @@ internal static class EngineHosting
 
     private static async Task CheckChannelAsync(ClusterWorker worker)
     {
-        if (!await worker.HasChannelAsync()) throw new NotReadyException("the worker has no channel to the cluster");
+        if (!await worker.HasChannelAsync()) throw new NotReadyException("the worker is not connected to the cluster");
     }
 
     private static EngineHost DescribeHost(IServiceProvider services)

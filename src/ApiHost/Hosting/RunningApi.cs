@@ -91,6 +91,6 @@ internal sealed partial class RunningApi : IAsyncDisposable
         return host.StartWithoutApiAsync(builder);
     }
 
-    [LoggerMessage(5000, LogLevel.Information, "The API listens on {Api}, the agent port on {Agent}; data in {DataDirectory}")]
+    [LoggerMessage(5000, LogLevel.Information, "The API is listening on {Api} and the worker port on {Agent}; data directory: {DataDirectory}")]
     private static partial void Started(ILogger logger, string api, string agent, string dataDirectory);
 }

@@ -18,6 +18,6 @@ internal sealed partial class SharedKeyWatch(
     /// <inheritdoc/>
     protected override void Failed(Exception error, bool isFirst) => LogNotRead(error.Message);
 
-    [LoggerMessage(5431, LogLevel.Warning, "the installation's keys could not be read; those known stay in force: {Problem}")]
+    [LoggerMessage(5431, LogLevel.Warning, "Failed to reload the shared keys; continuing with the keys already loaded: {Problem}")]
     private partial void LogNotRead(string problem);
 }

@@ -13,7 +13,8 @@ internal static class StartProblem
         {
             AgentStartException => e.Message,
             AgentServerException refusal =>
-                $"the cluster refuses worker {settings?.Host} ({refusal.Code}): {refusal.Message} Each host with the role worker needs a name of its own: CAVRA_HOST.",
+                $"the cluster rejected worker {settings?.Host} ({refusal.Code}): "
+                    + $"{refusal.Message} Set CAVRA_HOST to a unique name on each server that has the worker role.",
             _ => StartupErrors.Explain(e, settings),
         };
 }

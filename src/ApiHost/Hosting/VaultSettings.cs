@@ -7,15 +7,16 @@ internal static class VaultSettings
 {
     private static readonly Setting[] Login =
     [
-        new("VAULT:AUTH_MOUNT", "", "text", "Mount of the auth method. Default: the method's name."),
-        new("VAULT:ROLE_ID", "", "text", "approle: the role id."),
-        new("VAULT:SECRET_ID_FILE", "", "a path", "approle: file of the secret id, read at every login. Mode 0600."),
+        new("VAULT:AUTH_MOUNT", "", "text", "Mount path of the auth method. Default: the method's name."),
+        new("VAULT:ROLE_ID", "", "text", "approle: the role ID."),
+        new("VAULT:SECRET_ID_FILE", "", "a path", "approle: file that contains the secret ID, read at every login. It must have mode 0600."),
         new("VAULT:ROLE", "", "text", "kubernetes, jwt, aws: the role. cert: the certificate's name in Vault, optional."),
-        new("VAULT:JWT_FILE", "", "a path", "jwt, kubernetes: file of the token, read at every login. Default for kubernetes: the pod's token."),
-        new("VAULT:CLIENT_CERT_FILE", "", "a path", "cert: PEM file of the client certificate and its chain, read at every login."),
-        new("VAULT:CLIENT_KEY_FILE", "", "a path", "cert: PEM file of its private key."),
-        new("VAULT:LOGIN_PATH", "", "text", "endpoint: path below v1/, e.g. auth/azure/login."),
-        new("VAULT:LOGIN_FILE", "", "a path", "endpoint: file of the JSON body, read at every login."),
+        new("VAULT:JWT_FILE", "", "a path",
+            "jwt, kubernetes: file that contains the token, read at every login. Default for kubernetes: the pod's token."),
+        new("VAULT:CLIENT_CERT_FILE", "", "a path", "cert: PEM file with the client certificate and its chain, read at every login."),
+        new("VAULT:CLIENT_KEY_FILE", "", "a path", "cert: PEM file with the client certificate's private key."),
+        new("VAULT:LOGIN_PATH", "", "text", "endpoint: login path relative to v1/, such as auth/azure/login."),
+        new("VAULT:LOGIN_FILE", "", "a path", "endpoint: file that contains the JSON request body, read at every login."),
     ];
 
     /// <summary>All of them, in the order of the docs.</summary>
@@ -24,32 +25,34 @@ internal static class VaultSettings
         new(
             "VAULT:ADDRESS",
             "",
-            "an https address, several separated by commas; http on loopback only",
-            "Vault (docs/guides/vault.md). Default: the sealed store. Workers read the VAULT options too."
+            "comma-separated https URLs (http is allowed only on loopback)",
+            "Vault URL (docs/guides/vault.md). Default: use the built-in encrypted store. Workers also read the VAULT options."
         ),
-        new("VAULT:CLUSTER", "default", "text", "Its name in metrics and ledger."),
+        new("VAULT:CLUSTER", "default", "text", "Name of the Vault cluster in metrics and lease records."),
         new("VAULT:NAMESPACE", "", "text", "Namespace (Vault Enterprise)."),
-        new("VAULT:CA_FILE", "", "a path", "PEM of the CA of its certificate. Default: the machine's."),
-        new("VAULT:TIMEOUT", "10s", "1s to 60s", "Time for one call."),
+        new("VAULT:CA_FILE", "", "a path", "PEM file with the CA for Vault's certificate. Default: the system trust store."),
+        new("VAULT:TIMEOUT", "10s", "1s to 60s", "Timeout for each Vault request."),
         new("VAULT:AUTH", "approle", "approle, kubernetes, jwt, cert, aws or endpoint", "The worker's auth method."),
         .. Login,
-        new("VAULT:AWS_STS_ENDPOINT", "", "an https address", "aws: the STS endpoint that Vault uses. Required."),
+        new("VAULT:AWS_STS_ENDPOINT", "", "an https URL", "aws: the STS endpoint that Vault uses. Required."),
         new("VAULT:AWS_REGION", "", "text", "aws: the signing region. Default: the one in the STS endpoint's name, or us-east-1."),
         new("VAULT:AWS_SERVER_ID", "", "text", "aws: the auth method's `iam_server_id_header_value`."),
-        new("VAULT:AWS_CONTAINER_ENDPOINT", "", "an address", "aws: the ECS credential endpoint. Default: not used."),
-        new("VAULT:AWS_METADATA_ENDPOINT", "", "an address", "aws: the EC2 instance metadata service. Default: not used."),
+        new("VAULT:AWS_CONTAINER_ENDPOINT", "", "a URL", "aws: the ECS credential endpoint. Default: not used."),
+        new("VAULT:AWS_METADATA_ENDPOINT", "", "a URL", "aws: the EC2 instance metadata service. Default: not used."),
         new(
             "VAULT:SERVER:AUTH",
             "",
             "approle, kubernetes, jwt, cert, aws, token or endpoint",
-            "The auth method of the server's own login. Default: approle if another SERVER option is set."
+            "The server's auth method. Default: approle if any other SERVER option is set."
         ),
         .. Login.Select(setting =>
             setting with { Key = setting.Key.Insert("VAULT:".Length, "SERVER:"), Meaning = $"Like `{setting.Variable}`, for the server's login." }),
-        new("VAULT:SERVER:TOKEN_FILE", "", "a path", "token: file of the server's token, read at every call."),
-        new("VAULT:REVOKER_TOKEN_FILE", "", "a path", "Server only: file of a token that revokes lost workers' leases. Default: the server's login."),
-        new("VAULT:SSH_ROLE", "", "MOUNT/ROLE; {tenant} stands for the tenant", "Server only: role of Vault's SSH engine that signs certificates."),
-        new("VAULT:SSH_TOKEN_FILE", "", "a path", "Server only: file of a token that may use that role. Default: the server's login."),
+        new("VAULT:SERVER:TOKEN_FILE", "", "a path", "token: file that contains the server's token, read for every request."),
+        new("VAULT:REVOKER_TOKEN_FILE", "", "a path",
+            "Server only: file with a token for revoking the leases of lost workers. Default: the server's login."),
+        new("VAULT:SSH_ROLE", "", "MOUNT/ROLE, where {tenant} is replaced by the tenant name",
+            "Server only: the Vault SSH secrets engine role that signs certificates."),
+        new("VAULT:SSH_TOKEN_FILE", "", "a path", "Server only: file with a token that can use the SSH role. Default: the server's login."),
         new("VAULT:TRANSIT_KEY", "", "MOUNT/KEY", "Server only: the ecdsa-p256 transit key that signs evidence. Default: a local key."),
     ];
 }

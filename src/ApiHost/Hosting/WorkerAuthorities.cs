@@ -25,7 +25,7 @@ internal sealed class WorkerAuthorities(ApiSettings settings) : IDisposable
     public string Trusted { get; private set; } = "";
 
     /// <summary>What the agent port shows and whom it lets in.</summary>
-    public LoadedCertificate Port => _port ?? throw new InvalidOperationException("the worker CA was not read yet");
+    public LoadedCertificate Port => _port ?? throw new InvalidOperationException("the worker CA has not been loaded yet");
 
     /// <summary>
     /// Reads them; makes one when there is none, and adds the one that an earlier release kept in the data directory. Local workers get certificates.

@@ -13,7 +13,8 @@ internal static class FileBody
         // No form of another site can send this type.
         if (context.Request.ContentType is not "application/octet-stream")
         {
-            await ProblemAnswer.Write(context, "unsupported_media_type", "A file is sent as application/octet-stream: exactly its bytes.");
+            await ProblemAnswer.Write(context, "unsupported_media_type",
+                "Send the file as raw bytes with the content type application/octet-stream.");
             return null;
         }
 
@@ -37,7 +38,7 @@ internal static class FileBody
             reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
         }
 
-        await ProblemAnswer.Write(context, tooLarge, $"A file may have at most {limit} bytes.");
+        await ProblemAnswer.Write(context, tooLarge, $"The file exceeds the limit of {limit} bytes.");
         return null;
     }
 }

@@ -40,8 +40,8 @@ internal static class IfMatch
         }
 
         await ProblemAnswer.Write(context, version is null
-            ? Refusal.Of("version_conflict", "There is none yet; leave If-Match out to make it.")
-            : Refusal.Of("version_conflict", $"The stored version is {version}; read it and try again.").With("version", $"{version}"));
+            ? Refusal.Of("version_conflict", "The resource does not exist yet. Omit If-Match to create it.")
+            : Refusal.Of("version_conflict", $"The current version is {version}. Reload the resource and try again.").With("version", $"{version}"));
         return false;
     }
 

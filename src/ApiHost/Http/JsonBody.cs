@@ -68,7 +68,7 @@ internal sealed class JsonBody : IDisposable
         var text = Text(name, max, required);
         return text is null || (text.Length > 0 && !text.Any(char.IsControl) && text == text.Trim())
             ? text
-            : Wrong<string>(name, "must be 1 or more characters without control characters or blanks around them");
+            : Wrong<string>(name, "must not be empty, contain control characters, or start or end with whitespace");
     }
 
     /// <summary>One of a few words; null when absent or null.</summary>
@@ -108,12 +108,12 @@ internal sealed class JsonBody : IDisposable
 
     /// <summary>The number of a session.</summary>
     public long? Session(string name) =>
-        Integer(name, new IntegerShape("The session", 1, long.MaxValue), "must be an integer from 1", required: true);
+        Integer(name, new IntegerShape("The run ID", 1, long.MaxValue), "must be a positive integer", required: true);
 
     /// <summary>The field <c>version</c>: the stored version that a change replaces, 0 for none; null when any may be replaced.</summary>
     public long? Version() => Integer(
         "version",
-        new IntegerShape("The version that is replaced, 0 for none; any when absent", 0, long.MaxValue),
+        new IntegerShape("The version to replace, or 0 if none exists yet (default: any version)", 0, long.MaxValue),
         "must be a whole number",
         required: false);
 

@@ -21,7 +21,7 @@ internal static class Named
 
     /// <summary>Answers that there is no such thing.</summary>
     public static Task Missing(HttpContext context, string kind) =>
-        ProblemAnswer.Write(context, "not_found", $"There is no such {kind}, or it is not yours.");
+        ProblemAnswer.Write(context, "not_found", $"The {kind} was not found, or you do not have access to it.");
 
     /// <summary>Answers a change.</summary>
     public static Task Write<T>(HttpContext context, Edit<T> edit)

@@ -16,7 +16,7 @@ internal static class Paging
         }
         catch (Exception e) when (e is BadCursorException or FormatException)
         {
-            await ProblemAnswer.Invalid(context, "cursor", "is not a cursor of this list");
+            await ProblemAnswer.Invalid(context, "cursor", "is not a valid cursor for this list");
             return;
         }
 

@@ -30,7 +30,7 @@ internal static class ProblemAnswer
         return Write(context, new Refusal
         {
             Code = "validation_failed",
-            Detail = errors.Count == 1 ? $"{first.Key}: {first.Value[0]}" : $"{errors.Count} fields are not valid; see errors.",
+            Detail = errors.Count == 1 ? $"{first.Key}: {first.Value[0]}" : $"{errors.Count} fields are invalid. See the 'errors' field for details.",
             Errors = errors.ToImmutableSortedDictionary(e => e.Key, e => e.Value.ToImmutableArray()),
         });
     }

@@ -53,12 +53,12 @@ internal sealed partial class ProblemEdge(RequestDelegate next, ProcessMetrics m
         catch (Exception e) when (Outage.Is(e))
         {
             Unavailable(context.Request.Method, context.Request.Path, e.GetType().Name, e.Message);
-            await Answer(context, "unavailable", "The service cannot answer at the moment. Try again shortly.");
+            await Answer(context, "unavailable", "The service is temporarily unavailable. Try again shortly.");
         }
         catch (Exception e)
         {
             Failed(e, context.Request.Method, context.Request.Path, RequestTrace.Of(context).TraceId);
-            await Answer(context, "internal_error", "The request failed here. The trace id finds it in the logs.");
+            await Answer(context, "internal_error", "An internal error occurred. Search the server logs for the trace ID.");
         }
     }
 
@@ -78,8 +78,8 @@ internal sealed partial class ProblemEdge(RequestDelegate next, ProcessMetrics m
 
     private static string DetailOf(HttpContext context) => context.Response.StatusCode switch
     {
-        404 => "There is nothing at this address.",
-        405 => $"{context.Request.Method} is not possible here; allowed: {context.Response.Headers.Allow}.",
+        404 => "No endpoint exists at this URL.",
+        405 => $"This endpoint does not support {context.Request.Method}. Allowed methods: {context.Response.Headers.Allow}.",
         _ => Problems.TitleOf(Problems.CodeOf(context.Response.StatusCode)) + ".",
     };
 }

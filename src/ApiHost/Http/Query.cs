@@ -25,10 +25,10 @@ internal sealed class Query(HttpContext context)
         _known.Add(name);
         var values = context.Request.Query[name];
         if (values.Count == 0) return null;
-        if (values.Count > 1) return Fail<string>(name, "must be given once");
+        if (values.Count > 1) return Fail<string>(name, "must be specified only once");
         var text = values[0] ?? "";
         return IsBad(text)
-            ? Fail<string>(name, $"must have at most {MaxText} characters, none of them NUL")
+            ? Fail<string>(name, $"must have at most {MaxText} characters and must not contain NUL")
             : text;
     }
 
@@ -37,8 +37,8 @@ internal sealed class Query(HttpContext context)
     {
         _known.Add(name);
         var values = context.Request.Query[name];
-        if (values.Count > most) Fail<string>(name, $"must be given at most {most} times");
-        else if (values.Any(v => v is null or "" || IsBad(v))) Fail<string>(name, $"must have 1 to {MaxText} characters, none of them NUL");
+        if (values.Count > most) Fail<string>(name, $"must be specified at most {most} times");
+        else if (values.Any(v => v is null or "" || IsBad(v))) Fail<string>(name, $"must have 1 to {MaxText} characters and must not contain NUL");
         else return [.. values!];
         return [];
     }
@@ -101,8 +101,8 @@ internal sealed class Query(HttpContext context)
     public static IEnumerable<(string Name, string Problem)> Unknown(HttpRequest request, IReadOnlySet<string> known) =>
         from name in request.Query.Keys
         where !known.Contains(name) && !name.StartsWith('_')
-        select (name, known.Count == 0 ? "is not a parameter: there are none here"
-            : $"is not a parameter here.{(NearMiss.Find(name, known) is { } near ? $" Did you mean {near}?" : "")} There are "
+        select (name, known.Count == 0 ? "is not supported: this endpoint takes no parameters"
+            : $"is not a known parameter.{(NearMiss.Find(name, known) is { } near ? $" Did you mean {near}?" : "")} Supported parameters: "
                 + string.Join(", ", known.Order(StringComparer.Ordinal)));
 
     /// <summary>Whether all parameters were right and none is unknown, which would answer with more than was asked for; else answers 400.</summary>

@@ -87,7 +87,7 @@ internal static class RequestBody
         var request = context.Request;
         if (request.ContentLength > Limit)
         {
-            await refuse(context, "body_too_large", $"The body may have at most {Limit} bytes.");
+            await refuse(context, "body_too_large", $"The request body exceeds the limit of {Limit} bytes.");
             return null;
         }
 
@@ -100,19 +100,19 @@ internal static class RequestBody
             );
         if (!(optional && none) && !AcceptsType(request.ContentType, accepts))
         {
-            await refuse(context, "unsupported_media_type", $"The content type '{Bounded(request.ContentType)}' is not supported here.");
+            await refuse(context, "unsupported_media_type", $"This endpoint does not support the content type '{Bounded(request.ContentType)}'.");
             return null;
         }
 
         var bytes = await ReadAll(request);
         if (bytes is null)
         {
-            await refuse(context, "body_too_large", $"The body may have at most {Limit} bytes.");
+            await refuse(context, "body_too_large", $"The request body exceeds the limit of {Limit} bytes.");
             return null;
         }
 
         if (Utf8.IsValid(bytes)) return bytes;
-        await refuse(context, "malformed_body", "The body is not UTF-8.");
+        await refuse(context, "malformed_body", "The body is not valid UTF-8.");
         return null;
     }
 
@@ -156,7 +156,7 @@ internal static class RequestBody
         {
             if (!reader.ValueIsEscaped || reader.TokenType is not (JsonTokenType.String or JsonTokenType.PropertyName)) continue;
             // GetString throws for half a surrogate pair.
-            if (reader.GetString()!.Contains('\0', StringComparison.Ordinal)) throw new JsonException("text may not contain the NUL character.");
+            if (reader.GetString()!.Contains('\0', StringComparison.Ordinal)) throw new JsonException("strings must not contain the NUL character.");
         }
     }
 

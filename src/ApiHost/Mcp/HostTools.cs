@@ -10,11 +10,11 @@ namespace Cavra.Actors.ApiHost.Mcp;
 internal sealed class HostTools(InnerRequests api)
 {
     [McpServerTool(Name = "list_hosts", Title = "List hosts", ReadOnly = true, OpenWorld = false)]
-    [Description("The hosts that runbooks can act on: their names, environments and labels, as inputs of runbooks name them. At most 200.")]
+    [Description("Lists up to 200 hosts that runbooks can target, with their names, environments and labels. Use these names in runbook inputs.")]
     public async Task<CallToolResult> List(
-        [Description("Only those of dev, staging or prod.")] string? environment = null,
-        [Description("Conditions that must all fit, e.g. role=web, site=fra|ams.")] string? label = null,
-        [Description("Part of the name or the address.")] string? text = null)
+        [Description("Filter by environment: dev, staging or prod.")] string? environment = null,
+        [Description("Label conditions that must all match, e.g. role=web, site=fra|ams.")] string? label = null,
+        [Description("Text to search for in host names and addresses.")] string? text = null)
     {
         var answer = await api.Get("/api/v1/hosts", ("environment", environment), ("label", label), ("text", text), ("limit", "200"));
         return answer.IsGood

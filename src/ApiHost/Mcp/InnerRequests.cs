@@ -37,7 +37,7 @@ internal sealed class InnerRequests(IHttpContextAccessor current, EndpointDataSo
         }
         catch (Exception e) when (Outage.Is(e))
         {
-            await ProblemAnswer.Write(inner, "unavailable", "Something that is needed does not answer. Try again in a moment.");
+            await ProblemAnswer.Write(inner, "unavailable", "A required service is not responding. Try again shortly.");
         }
 
         await inner.Response.BodyWriter.FlushAsync(outer.RequestAborted);
@@ -58,7 +58,7 @@ internal sealed class InnerRequests(IHttpContextAccessor current, EndpointDataSo
         // Also with a person's token: the caller is an agent.
         if (access.IsForPeople)
         {
-            await ProblemAnswer.Write(inner, "person_required", "A person has to decide this, and not an agent in a person's name.");
+            await ProblemAnswer.Write(inner, "person_required", "This action requires a person. An AI agent cannot perform it on a person's behalf.");
             return;
         }
 
@@ -68,7 +68,7 @@ internal sealed class InnerRequests(IHttpContextAccessor current, EndpointDataSo
             return;
         }
 
-        await ProblemAnswer.Write(inner, "forbidden", "This needs one of the roles: " + string.Join(", ", access.AnyOf) + ".");
+        await ProblemAnswer.Write(inner, "forbidden", "This action requires one of these roles: " + string.Join(", ", access.AnyOf) + ".");
     }
 
     private static DefaultHttpContext Context(HttpContext outer, RouteEndpoint endpoint, Stream answer)

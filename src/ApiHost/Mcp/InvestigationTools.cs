@@ -14,20 +14,20 @@ internal sealed class InvestigationTools(InnerRequests api, RunFollower follower
 
     [McpServerTool(Name = "run_commands", Title = "Run commands for a ticket", Destructive = true, Idempotent = true, OpenWorld = true)]
     [Description(
-        "Runs commands of your own for a ticket that no runbook fits, one after the other, and answers what they printed. What is proven to only read "
-            + "runs at once where policy lets it. A person decides once on all commands of the call: send a change with the checks that follow it. "
-            + "Waits for that decision and for the end."
+        "Runs ad hoc commands in order and returns their output. Use it when no runbook matches the ticket. "
+            + "Read-only commands run immediately if policy allows. One human approval covers all commands in the call, "
+            + "so send a change together with its follow-up checks. Waits for the approval and the result."
     )]
     public async Task<CallToolResult> Run(
         RequestContext<CallToolRequestParams> call,
-        [Description("The ticket, e.g. INC-1234.")] string ticket_id,
-        [Description("Why, in a sentence or two for the people who decide: what you saw, and what you expect.")] string reason,
-        [Description("The commands, 20 at most. The first one that fails ends the run.")] CommandToRun[] commands,
-        [Description("Where and how strictly, e.g. dev-flex, staging-standard or prod-standard. Needed by the first call for a ticket.")]
+        [Description("The ticket ID, e.g. INC-1234.")] string ticket_id,
+        [Description("One or two sentences for the approvers: what you observed and what you expect to happen.")] string reason,
+        [Description("Up to 20 commands. The run stops at the first failure.")] CommandToRun[] commands,
+        [Description("The environment profile, e.g. dev-flex, staging-standard or prod-standard. Required in the first call for a ticket.")]
             string? environment_profile = null,
-        [Description("A word of your own for this call, so that sending the same call again after a lost answer runs nothing twice.")]
+        [Description("An idempotency key that you choose. Retrying with the same key does not run the commands again.")]
             string? request_id = null,
-        [Description("Wait up to so many seconds: 50, or 600 for clients that follow progress. Then get_run waits on.")]
+        [Description("Seconds to wait: up to 50, or 600 if the client supports progress notifications. Call get_run to keep waiting.")]
             long wait_seconds = RunFollower.MostFollowed)
     {
         if (commands.Length == 0) return ToolAnswer.Invalid("commands", "must have at least one command");
@@ -46,10 +46,10 @@ internal sealed class InvestigationTools(InnerRequests api, RunFollower follower
     }
 
     [McpServerTool(Name = "close_investigation", Title = "Close an investigation", Destructive = false, Idempotent = true, OpenWorld = false)]
-    [Description("Says what came of the commands that were run for a ticket, and ends that work.")]
+    [Description("Records the outcome of a ticket's investigation and closes it.")]
     public async Task<CallToolResult> Close(
-        [Description("The ticket.")] string ticket_id,
-        [Description("What came of it, in a sentence for the people who read it later.")] string outcome)
+        [Description("The ticket ID.")] string ticket_id,
+        [Description("A one-sentence summary of the outcome.")] string outcome)
     {
         var open = await api.Get(Investigations, ("ticket_id", ticket_id), ("state", "open"), ("limit", "1"));
         if (!open.IsGood) return ToolAnswer.Refused(open);
@@ -64,19 +64,19 @@ internal sealed class InvestigationTools(InnerRequests api, RunFollower follower
 internal sealed record CommandToRun
 {
     /// <summary>What runs.</summary>
-    [JsonPropertyName("command"), Description("What runs, as it is typed in a shell.")]
+    [JsonPropertyName("command"), Description("The shell command to run.")]
     public required string Command { get; init; }
 
     /// <summary>Where.</summary>
-    [JsonPropertyName("hosts"), Description("Names of hosts, or selectors such as role=web; left out, an empty sandbox.")]
+    [JsonPropertyName("hosts"), Description("Host names, or selectors such as role=web. Default: an empty sandbox.")]
     public string[]? Hosts { get; init; }
 
     /// <summary>What undoes it.</summary>
-    [JsonPropertyName("rollback"), Description("For a change: what undoes it, as it is typed in a shell.")]
+    [JsonPropertyName("rollback"), Description("For a change: the shell command that rolls it back.")]
     public string? Rollback { get; init; }
 
     /// <summary>Why nothing does.</summary>
-    [JsonPropertyName("no_rollback"), Description("For a change that nothing undoes: why.")]
+    [JsonPropertyName("no_rollback"), Description("For an irreversible change: why it cannot be rolled back.")]
     public string? NoRollback { get; init; }
 
     /// <summary>As the API takes it.</summary>

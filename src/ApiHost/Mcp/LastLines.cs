@@ -23,7 +23,7 @@ internal static class LastLines
             if (text.Length == 0) continue;
             var cut = Cut(text, Math.Min(left, MostOfStep));
             left -= cut.Length;
-            var more = cut.Length < text.Length ? "its last lines; read_output has all" : "all that it printed lately";
+            var more = cut.Length < text.Length ? "last lines only; call read_output for the full output" : "all recent output";
             shown.Push(ToolAnswer.Printed($"Step {step} of run {run}, {more}.", cut));
             if (left < MostOfStep / 10) break;
         }

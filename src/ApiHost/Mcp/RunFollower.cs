@@ -63,7 +63,7 @@ internal sealed class RunFollower(InnerRequests api, IGrainFactory grains, TimeP
         return call.Server.NotifyProgressAsync(listener, new ProgressNotificationValue
         {
             Progress = (float)waited.TotalSeconds,
-            Message = asked is null ? $"The run is {session["state"]}." : $"The run waits for {asked}.",
+            Message = asked is null ? $"The run is {session["state"]}." : $"The run is waiting for {asked}.",
         });
     }
 
@@ -93,10 +93,11 @@ internal sealed class RunFollower(InnerRequests api, IGrainFactory grains, TimeP
             where item!["findings"] is not null
             from step in item["findings"]!["steps"]!.AsArray()
             select ToolAnswer.Printed(
-                $"Step {step["step_number"]} of run {run} {step["state"]} at {step["ended_at"]}, exit code {step["exit_code"] ?? "none"}; its last lines. "
+                $"Step {step["step_number"]} of run {run} {step["state"]} at {step["ended_at"]}, exit code {step["exit_code"] ?? "none"}. "
+                    + "Its last lines follow. "
                     + (step["is_preview"] is null
-                        ? "People see them when they decide; the approval does not cover them."
-                        : "It says what would change, and the approval is void if that changes."),
+                        ? "Approvers see these lines, but the approval does not cover them."
+                        : "They show what would change. The approval becomes invalid if the preview changes."),
                 step["output"]!.ToString());
     }
 

@@ -28,7 +28,8 @@ internal static class RunSummary
         var open = Open(session).ToList();
         if (open.Count == 0) return summary;
         summary["waits_for"] = new JsonArray([.. open.Select(a => Members(a, "step_numbers", "quorum", "expires_at"))]);
-        summary["next"] = "People decide this, in the console or with `cavra approve`; you cannot decide it. get_run with wait_seconds waits for it.";
+        summary["next"] =
+            "A person must approve this in the console or with `cavra approve`. You cannot approve it. Call get_run with wait_seconds to wait.";
         return summary;
     }
 

@@ -11,15 +11,15 @@ internal sealed class RunTools(InnerRequests api, RunFollower follower)
 {
     private const string Executions = "/api/v1/executions";
     private const int MostOutput = 32 * 1024;
-    private const string Inputs = "The runbook's inputs by name, as read_runbook lists them.";
+    private const string Inputs = "Runbook input values, keyed by the names that read_runbook lists.";
     private const string Profile =
-        "Where and how strictly it runs, e.g. dev-flex, staging-standard or prod-critical. Left out, the runbook's only environment is taken.";
+        "The environment profile, e.g. dev-flex, staging-standard or prod-critical. Optional if the runbook has only one environment.";
 
     [McpServerTool(Name = "preview_run", Title = "Preview a run", ReadOnly = true, OpenWorld = false)]
-    [Description("Shows what a run would do, on which hosts, under which rules and with whose approval. Starts nothing.")]
+    [Description("Shows a run's steps, target hosts, policy rules and required approvals without starting it.")]
     public async Task<CallToolResult> Preview(
-        [Description("The runbook's id.")] string runbook_id,
-        [Description("The ticket that it is for, e.g. INC-1234.")] string ticket_id,
+        [Description("The runbook ID.")] string runbook_id,
+        [Description("The ticket ID, e.g. INC-1234.")] string ticket_id,
         [Description(Inputs)] JsonObject? inputs = null,
         [Description(Profile)] string? environment_profile = null,
         [Description(ToolAnswer.Full)] bool full = true)
@@ -29,18 +29,19 @@ internal sealed class RunTools(InnerRequests api, RunFollower follower)
     }
 
     [McpServerTool(Name = "start_run", Title = "Start a run", Destructive = true, Idempotent = true, OpenWorld = true)]
-    [Description("Starts a runbook for a ticket. Policy decides what runs at once and what waits for a person; the person sees your reason.")]
+    [Description(
+        "Starts a runbook for a ticket. Policy determines which steps run immediately and which need human approval. Approvers see your reason.")]
     public async Task<CallToolResult> Start(
-        [Description("The runbook's id.")] string runbook_id,
-        [Description("The ticket that it is for, e.g. INC-1234. A ticket has one live run at most.")] string ticket_id,
-        [Description("Why this is needed, in a sentence or two for the people who approve it: what you saw, and what you expect to change.")]
+        [Description("The runbook ID.")] string runbook_id,
+        [Description("The ticket ID, e.g. INC-1234. A ticket can have only one active run.")] string ticket_id,
+        [Description("One or two sentences for the approvers: what you observed and what you expect to change.")]
             string reason,
         [Description(Inputs)] JsonObject? inputs = null,
         [Description(Profile)] string? environment_profile = null,
-        [Description("A word of your own for this call, so that sending the same call again after a lost answer starts nothing twice.")]
+        [Description("An idempotency key that you choose. Retrying with the same key does not start a second run.")]
             string? request_id = null,
-        [Description("What the run is expected to bring, where the organisation wants it said.")] string? expected_outcome = null,
-        [Description("What it means for security, where the organisation wants it said.")] string? security_effect = null
+        [Description("The expected benefit of the run, if your organization requires it.")] string? expected_outcome = null,
+        [Description("The security impact of the run, if your organization requires it.")] string? security_effect = null
     )
     {
         var ask = Ask(runbook_id, ticket_id, inputs, environment_profile);
@@ -54,24 +55,24 @@ internal sealed class RunTools(InnerRequests api, RunFollower follower)
 
     [McpServerTool(Name = "get_run", Title = "Follow a run", ReadOnly = true, OpenWorld = false)]
     [Description(
-        "Tells how a run stands: each step, what failed and why, whose approval is awaited, and the last lines that it printed. Can wait until it ends "
-            + "or asks a person; while a person is asked, until the decision and what comes of it."
+        "Returns a run's status: its steps, failures, pending approvals and latest output. Can wait until the run finishes or needs a person. "
+            + "If an approval is already pending, waits for the decision and its result."
     )]
     public Task<CallToolResult> Get(
         RequestContext<CallToolRequestParams> call,
-        [Description("The run's number.")] long run,
-        [Description("Wait up to so many seconds: 50 at most, or 600 for clients that follow progress.")] long wait_seconds = 0) =>
+        [Description("The run ID.")] long run,
+        [Description("Seconds to wait: up to 50, or 600 if the client supports progress notifications.")] long wait_seconds = 0) =>
         follower.Follow(run, wait_seconds, throughQuestions: false, call);
 
     [McpServerTool(Name = "list_runs", Title = "List runs", ReadOnly = true, OpenWorld = false)]
-    [Description("The newest runs, optionally of one ticket, state or person.")]
+    [Description("Lists the most recent runs, optionally filtered by ticket, state or requester.")]
     public async Task<CallToolResult> List(
-        [Description("Only of this ticket.")] string? ticket_id = null,
+        [Description("Filter by ticket ID.")] string? ticket_id = null,
         [Description(
-            "Only in this state: queued, assigning_worker, executing, waiting_for_approval, paused, rollback, completed, failed, cancelled."
+            "Filter by state: queued, assigning_worker, executing, waiting_for_approval, paused, rollback, completed, failed, cancelled."
         )]
             string? state = null,
-        [Description("Only what this person or account asked for.")] string? requested_by = null,
+        [Description("Filter by the user or service account that requested the run.")] string? requested_by = null,
         [Description(ToolAnswer.Full)] bool full = true
     )
     {
@@ -84,12 +85,12 @@ internal sealed class RunTools(InnerRequests api, RunFollower follower)
     }
 
     [McpServerTool(Name = "read_output", Title = "Read a step's output", ReadOnly = true, OpenWorld = false)]
-    [Description("What a step of a run printed, secrets masked: its last 32 KiB, or from an offset.")]
+    [Description("Returns a step's output with secrets masked: the last 32 KiB, or from a given offset.")]
     public async Task<CallToolResult> Output(
-        [Description("The run's number.")] long run,
-        [Description("The step's number, from 1.")] long step,
-        [Description("For a step on several hosts: only of this one.")] string? host = null,
-        [Description("From this byte on; the end when left out.")] long? offset = null)
+        [Description("The run ID.")] long run,
+        [Description("The step number, starting at 1.")] long step,
+        [Description("For a step that runs on several hosts, return only this host's output.")] string? host = null,
+        [Description("The byte offset to start from. Default: the last part of the output.")] long? offset = null)
     {
         const string Route = Executions + "/{id}/steps/{step}/output";
         var from = offset ?? 0;
@@ -114,8 +115,8 @@ internal sealed class RunTools(InnerRequests api, RunFollower follower)
     }
 
     [McpServerTool(Name = "cancel_run", Title = "Cancel a run", Destructive = true, Idempotent = true, OpenWorld = false)]
-    [Description("Ends a run now. What ran stays as it is.")]
-    public async Task<CallToolResult> Cancel([Description("The run's number.")] long run, [Description("Why.")] string reason)
+    [Description("Cancels a run immediately. Completed steps are not rolled back.")]
+    public async Task<CallToolResult> Cancel([Description("The run ID.")] long run, [Description("Why.")] string reason)
     {
         var answer = await api.Post(Executions + "/{id}/cancel", new JsonObject { ["reason"] = reason }, ("id", Text(run)));
         return answer.IsGood ? ToolAnswer.Of(RunSummary.Of(answer.Json)) : ToolAnswer.Refused(answer);

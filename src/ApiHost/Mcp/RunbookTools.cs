@@ -12,10 +12,10 @@ internal sealed class RunbookTools(InnerRequests api)
     private const string Runbooks = "/api/v1/runbooks";
 
     [McpServerTool(Name = "find_runbooks", Title = "Find runbooks", ReadOnly = true, OpenWorld = false)]
-    [Description("Lists the runbooks, the approved ways to look at and to repair things here. Look here first.")]
+    [Description("Lists runbooks, which are the approved procedures for diagnosing and fixing problems. Call this first.")]
     public async Task<CallToolResult> Find(
-        [Description("Words that must all occur in id, title or owner; all runbooks when left out.")] string? words = null,
-        [Description("Only those for dev, staging or prod.")] string? environment = null,
+        [Description("Words that must all appear in the ID, title or owner. Omit to list all runbooks.")] string? words = null,
+        [Description("Filter by environment: dev, staging or prod.")] string? environment = null,
         [Description(ToolAnswer.Full)] bool full = true)
     {
         var found = new JsonArray();
@@ -35,8 +35,8 @@ internal sealed class RunbookTools(InnerRequests api)
     }
 
     [McpServerTool(Name = "read_runbook", Title = "Read a runbook", ReadOnly = true, OpenWorld = false)]
-    [Description("A runbook as its authors wrote it: its inputs, steps, checks and rollbacks.")]
-    public async Task<CallToolResult> Read([Description("The runbook's id.")] string runbook_id)
+    [Description("Returns a runbook's source, including its inputs, steps, checks and rollbacks.")]
+    public async Task<CallToolResult> Read([Description("The runbook ID.")] string runbook_id)
     {
         var answer = await api.Get(Runbooks + "/{id}", ("id", runbook_id));
         if (!answer.IsGood) return ToolAnswer.Refused(answer);
@@ -46,12 +46,12 @@ internal sealed class RunbookTools(InnerRequests api)
 
     [McpServerTool(Name = "propose_runbook", Title = "Propose a runbook", Destructive = false, OpenWorld = false)]
     [Description(
-        "Proposes a runbook, or a better version of one, when none does what is needed. An admin reads it and stores it, or not; it cannot be run before."
+        "Proposes a new or improved runbook when no existing one does the job. It cannot run until an admin accepts it."
     )]
     public async Task<CallToolResult> Propose(
-        [Description("Its id, e.g. rb-rotate-logs.")] string runbook_id,
-        [Description("Its whole text in YAML, in the form that read_runbook shows of others.")] string source,
-        [Description("Why it is needed, for the people who decide.")] string reason)
+        [Description("The runbook ID, e.g. rb-rotate-logs.")] string runbook_id,
+        [Description("The complete runbook in YAML, in the format that read_runbook returns.")] string source,
+        [Description("Why the runbook is needed, for the admins who review it.")] string reason)
     {
         var answer = await api.Post(
             "/api/v1/runbook-proposals",

@@ -16,8 +16,8 @@ internal static class ToolSchemas
     private const string Closed = "additionalProperties";
 
     private const string Run = """
-        {"type":"object","properties":{"run":{"type":"integer","description":"The run's number, as get_run takes it"},"state":{"type":"string"},
-        "steps":{"type":"array","items":{"type":"object"}},"waits_for":{"type":"array","items":{"type":"object"},"description":"Decisions of people"},
+        {"type":"object","properties":{"run":{"type":"integer","description":"The run ID to pass to get_run"},"state":{"type":"string"},
+        "steps":{"type":"array","items":{"type":"object"}},"waits_for":{"type":"array","items":{"type":"object"},"description":"Pending approvals"},
         "next":{"type":"string"}},"required":["run","state","steps"]}
         """;
 
@@ -93,7 +93,8 @@ internal static class ToolSchemas
             foreach (var field in item.EnumerateObject())
             {
                 var inner = $"{place}.{field.Name}";
-                if (known[field.Name] is not { } taken) return (inner, $"is not known; there are {string.Join(", ", known.Select(k => k.Key))}");
+                if (known[field.Name] is not { } taken) return (inner,
+                    $"is not a known field; supported fields: {string.Join(", ", known.Select(k => k.Key))}");
                 if (field.Value.ValueKind != JsonValueKind.Null && !Fits(field.Value, taken)) return (inner, $"must be {SchemaWords.Of(taken)}");
             }
         }
@@ -105,7 +106,7 @@ internal static class ToolSchemas
     {
         var near = NearMiss.Find(name, known) is { } meant ? $" Did you mean {meant}?" : "";
         var takes = known.Length == 0 ? "nothing" : string.Join(", ", known);
-        var inputs = known.Contains("inputs") ? " Values for the runbook stand in inputs." : "";
+        var inputs = known.Contains("inputs") ? " Pass runbook input values in 'inputs'." : "";
         return $"is not an argument of {tool}, which takes {takes}.{near}{inputs}";
     }
 

@@ -16,7 +16,7 @@ internal sealed class AgentFiles(AgentClients clients, SessionFiles files)
         if (await files.Load(client, session, Digest(context), context.RequestAborted) is { } content)
             await Answer.Bytes(context, StatusCodes.Status200OK, "application/octet-stream", content);
         else
-            await ProblemAnswer.Write(context, "not_found", "The session is not this worker's, or has no such file.");
+            await ProblemAnswer.Write(context, "not_found", "The run is not assigned to this worker, or the file was not found.");
     }
 
     /// <summary><c>GET /api/v1/agent/{worker_id}/sessions/{id}/kept-files</c>.</summary>
@@ -42,8 +42,8 @@ internal sealed class AgentFiles(AgentClients clients, SessionFiles files)
         var query = new Query(context);
         var size = query.Number("size", null, 0, long.MaxValue);
         var offset = query.Number("offset", 0, 0, long.MaxValue)!.Value;
-        if (size is null) query.Fail<string>("size", "is required: the bytes of the whole file");
-        if (!InputFile.IsDigest(Digest(context))) query.Fail<string>("sha256", "must be a SHA-256 in lower-case hex");
+        if (size is null) query.Fail<string>("size", "is required and must be the total file size in bytes");
+        if (!InputFile.IsDigest(Digest(context))) query.Fail<string>("sha256", "must be a SHA-256 digest in lowercase hex");
         if (!await query.IsGood() || await Own(context) is not var (client, session)) return;
         if (await FileBody.Read(context, KeptFile.PieceBytes, "file_too_large") is not { } content) return;
         var (stand, refusal) = await files.Keep(client, session, new(Digest(context), size!.Value, offset, content), context.RequestAborted);

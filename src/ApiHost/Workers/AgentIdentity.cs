@@ -18,9 +18,9 @@ internal sealed record AgentIdentity : WorkerIdentity
         if (context.Features.Get<AgentIdentity>() is { } known)
             return known;
         var certificate = context.Connection.ClientCertificate
-            ?? throw new InvalidOperationException("the agent port's handshake let a client without a certificate pass");
+            ?? throw new InvalidOperationException("the TLS handshake on the worker port accepted a client without a certificate");
         var subject = WorkerCertificate.Read(certificate)
-            ?? throw new InvalidOperationException("the agent port's handshake let a certificate without a name pass");
+            ?? throw new InvalidOperationException("the TLS handshake on the worker port accepted a certificate without a name");
         var made = new AgentIdentity(FromCertificate(certificate, subject.WorkerId, subject.Tenant));
         context.Features.Set(made);
         context.RequestServices.GetRequiredService<IWorkerCertificateWatch>().Seen(subject.WorkerId, certificate);
@@ -31,7 +31,7 @@ internal sealed record AgentIdentity : WorkerIdentity
     public async ValueTask<bool> IsOwn(HttpContext context, string? named)
     {
         if (named is null || named == Worker.Value) return true;
-        await ProblemAnswer.Write(context, "worker_mismatch", $"The certificate is that of worker '{Worker}'.");
+        await ProblemAnswer.Write(context, "worker_mismatch", $"The certificate belongs to worker '{Worker}'.");
         return false;
     }
 }

@@ -24,7 +24,7 @@ internal sealed class AgentLeases(CredentialLeases leases, LoginCertifier certif
     private const int NonceLength = WorkerRequests.NonceLength;
     private const int MaxNumber = WorkerRequests.MaxNumber;
     private static readonly ListShape NoteShape = new(
-        "News per lease: fetching, leased, renewed, revoked, revocation_asked, failed, unproven", new AnyShape(""), 0, MaxNotes);
+        "Status updates for leases: fetching, leased, renewed, revoked, revocation_asked, failed or unproven", new AnyShape(""), 0, MaxNotes);
 
     /// <summary>Answers with the run's credentials, values included: the one place where a value leaves the host.</summary>
     public async Task Lease(HttpContext context)
@@ -64,11 +64,12 @@ internal sealed class AgentLeases(CredentialLeases leases, LoginCertifier certif
     /// <summary>Reads for which login certificates are.</summary>
     public static CertificateRequest Login(JsonBody body) => new(
         Run(body),
-        body.Text("host", "The host that the command is for", InventoryHost.MaxName, required: true) ?? "",
-        body.Text("login", "Where it logs in: that host, or a jump host on the way to it", InventoryHost.MaxName, required: true) ?? "",
-        body.Text("nonce", "32 hex digits, which stand in the script's marks", NonceLength, required: true) ?? "",
-        body.Text("public_key", "The worker's key for it: ecdsa-sha2-nistp256 BASE64", MaxId, required: true) ?? "",
-        (body.Flag("keeps", "For the files that the step keeps, not for its command"), body.Flag("previews", "For the step's preview, not for its command")) switch
+        body.Text("host", "The host that the command runs on", InventoryHost.MaxName, required: true) ?? "",
+        body.Text("login", "The host to log in to: the target host or one of its jump hosts", InventoryHost.MaxName, required: true) ?? "",
+        body.Text("nonce", "32 hex digits, used in the script's markers", NonceLength, required: true) ?? "",
+        body.Text("public_key", "The worker's public key for this login: ecdsa-sha2-nistp256 BASE64", MaxId, required: true) ?? "",
+        (body.Flag("keeps", "Whether the login collects the step's artifacts instead of running its command"), body.Flag("previews",
+            "Whether the login runs the step's preview instead of its command")) switch
         {
             (true, _) => CertifiedCall.Files,
             (_, true) => CertifiedCall.Preview,
@@ -102,10 +103,10 @@ internal sealed class AgentLeases(CredentialLeases leases, LoginCertifier certif
     public static CredentialRun Run(JsonBody body) => new()
     {
         SessionId = new SessionId(body.Session("session_id") ?? 0),
-        AssignmentId = new AssignmentId(body.Name("assignment_id", "The fence", MaxId, required: true) ?? "-"),
-        StepNumber = body.Integer("step_number", "The step", 1, MaxNumber, required: true) ?? 1,
-        Attempt = body.Integer("attempt", "Its attempt", 1, MaxNumber, required: true) ?? 1,
-        IsRollback = body.Flag("is_rollback", "Its rollback") ?? false,
+        AssignmentId = new AssignmentId(body.Name("assignment_id", "The assignment ID", MaxId, required: true) ?? "-"),
+        StepNumber = body.Integer("step_number", "The step number", 1, MaxNumber, required: true) ?? 1,
+        Attempt = body.Integer("attempt", "The attempt number", 1, MaxNumber, required: true) ?? 1,
+        IsRollback = body.Flag("is_rollback", "True for rollbacks") ?? false,
     };
 
     /// <summary>Reads what became of leases.</summary>
@@ -122,7 +123,8 @@ internal sealed class AgentLeases(CredentialLeases leases, LoginCertifier certif
             else
                 body.Fail(
                     "notes",
-                    $"at most {MaxNotes} items, each {{lease_id, news, ttl_s, vault_cluster, vault_lease_id, vault_accessor, vault_request_id, fetch_ms, detail}}; a lease has at most {CredentialLeases.LongestSeconds} s"
+                    $"must have at most {MaxNotes} items, each {{lease_id, news, ttl_s, vault_cluster, vault_lease_id, vault_accessor, "
+                        + $"vault_request_id, fetch_ms, detail}}, and ttl_s must not exceed {CredentialLeases.LongestSeconds}"
                 );
         }
 

@@ -18,7 +18,7 @@ internal sealed class AgentRoutes(
         group.Post(
             "/register",
             registrations.Register,
-            new RouteDoc("Register the certificate's worker, or update it")
+            new RouteDoc("Register or update the worker named in the client certificate")
             {
                 Body = new("RegistrationRequest", static body => Registrations.Registration(body)),
                 BodyExample = """{"capabilities":["shell"],"network_segment":"local","environments":["dev"],"max_concurrency":4}""",
@@ -30,7 +30,7 @@ internal sealed class AgentRoutes(
         group.Post(
             "/heartbeat",
             registrations.Heartbeat,
-            new RouteDoc("A sign of life")
+            new RouteDoc("Send a heartbeat")
             {
                 Body = new("HeartbeatRequest", static body => Registrations.Life(body)),
                 BodyExample = """{"current_load":1,"sessions":[{"session_id":1,"assignment_id":"asg-1-1"}]}""",
@@ -41,7 +41,7 @@ internal sealed class AgentRoutes(
         group.Post(
             "/{worker_id}/complete-step",
             complete.Handle,
-            new RouteDoc("A step's result, as by the channel")
+            new RouteDoc("Report a step's result without using the channel")
             {
                 Body = new("StepResult", FrameSchemas.Members<StepResultFrame>),
                 BodyExample =
@@ -53,7 +53,7 @@ internal sealed class AgentRoutes(
         group.Post(
             "/{worker_id}/credentials",
             leases.Lease,
-            new RouteDoc("The credentials of the run that is out at this worker, once")
+            new RouteDoc("Get the credentials for the worker's current step. They are issued only once")
             {
                 Body = new("LeaseRequest", static body => AgentLeases.Run(body)),
                 BodyExample = """{"session_id":1,"assignment_id":"asg-1-1","step_number":1,"attempt":1}""",
@@ -74,7 +74,7 @@ internal sealed class AgentRoutes(
         group.Post(
             "/{worker_id}/credentials/notes",
             leases.Note,
-            new RouteDoc("What became of leases")
+            new RouteDoc("Report status updates for credential leases")
             {
                 AnswerExample = """{"accepted":true}""",
                 Body = new("LeaseNews", static body => AgentLeases.News(body)),
@@ -86,7 +86,7 @@ internal sealed class AgentRoutes(
         group.Post(
             "/{worker_id}/certificates",
             leases.Certify,
-            new RouteDoc("SSH certificates for a login of the run that is out at this worker; they allow its approved script alone")
+            new RouteDoc("Get SSH certificates for the worker's current step. They allow only the approved script")
             {
                 AnswerExample = """{"certificates":["ecdsa-sha2-nistp256-cert-v01@openssh.com AAAA"]}""",
                 Body = new("CertificateRequest", static body => AgentLeases.Login(body)),
@@ -96,7 +96,7 @@ internal sealed class AgentRoutes(
         group.Get(
             "/{worker_id}/sessions/{id}/files/{sha256}",
             files.Get,
-            new RouteDoc("An input file of a run that this worker has")
+            new RouteDoc("Download an input file for a run assigned to this worker")
             {
                 AnswerType = "application/octet-stream",
                 Codes = ["worker_mismatch", "not_found"],
@@ -105,7 +105,7 @@ internal sealed class AgentRoutes(
         group.Get(
             "/{worker_id}/sessions/{id}/kept-files",
             files.Room,
-            new RouteDoc("How many bytes the next file may have that a step of this run keeps")
+            new RouteDoc("Get the maximum size of the run's next artifact")
             {
                 AnswerExample = """{"bytes":1073741824,"limit":"CAVRA_KEPT_FILES__FILE"}""",
                 Codes = ["worker_mismatch", "not_found"],
@@ -114,13 +114,13 @@ internal sealed class AgentRoutes(
         group.Put(
             "/{worker_id}/sessions/{id}/kept-files/{sha256}",
             files.Keep,
-            new RouteDoc("A piece of a file that a step keeps, at most 1 MiB. An empty one announces the file and, when all is there, ends it")
+            new RouteDoc("Upload up to 1 MiB of an artifact. An empty chunk starts the upload, and completes it once all bytes are stored")
             {
                 BodyTypes = ["application/octet-stream"],
                 Query =
                 [
-                    new("size", "Bytes of the whole file", true, Field.Integer),
-                    new("offset", "Where the piece begins; the last answer's stored", false, Field.Integer),
+                    new("size", "The total file size in bytes", true, Field.Integer),
+                    new("offset", "The offset of this chunk: the 'stored' value from the previous response", false, Field.Integer),
                 ],
                 AnswerExample = """{"stored":1048576,"whole":false}""",
                 Codes = ["worker_mismatch", "not_found", "file_too_large", "files_full", "digest_mismatch"],
@@ -129,13 +129,14 @@ internal sealed class AgentRoutes(
         group.Post(
             "/{worker_id}/frames",
             polls.Handle,
-            new RouteDoc("The worker's queue, both ways, by requests that wait")
+            new RouteDoc("Exchange frames by long polling")
             {
                 Query =
                 [
-                    new("channel", "The answer's channel; absent to open one, which replaces any other of the worker"),
-                    new("since", "The last answer's next: all up to it came", false, Field.Integer),
-                    new("wait", "Seconds to wait for a frame, 0..60; the host may answer sooner", false, Field.Integer),
+                    new("channel",
+                        "The channel ID from the previous response. Omit it to open a new channel, which replaces the worker's existing one"),
+                    new("since", "The 'next' value from the previous response, which acknowledges its frames", false, Field.Integer),
+                    new("wait", "Seconds to wait for a frame, from 0 to 60. The server may respond sooner", false, Field.Integer),
                 ],
                 AnswerExample =
                     """{"channel":"9f84ad8971184f03a87fa4aa92214903","next":1,"frames":[{"type":"ack","message_id":"m-1","code":null}]}""",
@@ -155,12 +156,14 @@ internal sealed class AgentRoutes(
         group.Post(
             "/{worker_id}/drain",
             registrations.Drain,
-            new RouteDoc("Finish what it has, take nothing new") { Answer = typeof(WorkerView), Codes = ["worker_mismatch", "worker_not_registered"] }
+            new RouteDoc(
+                "Drain the worker: finish current runs and "
+                    + "accept no new ones") { Answer = typeof(WorkerView), Codes = ["worker_mismatch", "worker_not_registered"] }
         );
         group.Delete(
             "/{worker_id}",
             registrations.Unregister,
-            new RouteDoc("Leave") { Answer = typeof(WorkerView), Codes = ["worker_mismatch", "worker_has_sessions", "worker_not_registered"] }
+            new RouteDoc("Unregister") { Answer = typeof(WorkerView), Codes = ["worker_mismatch", "worker_has_sessions", "worker_not_registered"] }
         );
         routes
             .MapGroup("/ws/agents")
@@ -168,7 +171,7 @@ internal sealed class AgentRoutes(
             .Get(
                 "/{worker_id}",
                 sockets.Handle,
-                new RouteDoc("The worker's queue, both ways, over WebSocket") { Status = 101, Codes = ["worker_mismatch", "worker_not_registered"] }
+                new RouteDoc("Exchange frames over WebSocket") { Status = 101, Codes = ["worker_mismatch", "worker_not_registered"] }
             );
     }
 }

@@ -32,7 +32,7 @@ internal sealed class AgentSockets(
         if (!await identity.IsOwn(context, context.Request.RouteValues["worker_id"] as string)) return;
         if (!context.WebSockets.IsWebSocketRequest)
         {
-            await ProblemAnswer.Invalid(context, "Upgrade", "this address speaks WebSocket only");
+            await ProblemAnswer.Invalid(context, "Upgrade", "This endpoint requires a WebSocket connection.");
             return;
         }
 

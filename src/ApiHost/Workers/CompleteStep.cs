@@ -32,7 +32,7 @@ internal sealed class CompleteStep(AgentClients clients, ApiSettings settings)
             await ProblemAnswer.Write(
                 context,
                 receipt.Code ?? "stale_assignment",
-                "The result was refused; the assignment is not the session's current one."
+                "The result was rejected because the assignment is no longer current."
             );
         else
             await Answer.Bytes(

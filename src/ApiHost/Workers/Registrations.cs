@@ -18,19 +18,19 @@ internal sealed class Registrations(AgentClients clients, ApiSettings settings)
     private const int MaxHeld = WorkerRequests.MaxConcurrency;
 
     private static readonly TableShape LabelShape = new(
-        "Free; max_waiting says how many sessions it keeps beside these while they wait for a person, resumes: true that it takes such sessions up "
-            + "again after it has left",
+        "Free-form labels. max_waiting is the number of additional runs that the worker can hold while they wait for a person. resumes: "
+            + "true means that it resumes those runs after a restart",
         new TextShape("", MaxName, AllowEmpty: true),
         MaxItems,
         new TextShape("", MaxName));
 
     private static readonly ListShape HeldShape = new(
-        "What it holds; waits: true where a command begins when another has ended, since max_concurrency of them run",
+        "The runs that the worker holds. waits: true marks a run whose command is queued because max_concurrency commands are running",
         new MapShape(
             "",
-            new("session_id", new IntegerShape("The session", 1, long.MaxValue), true),
-            new("assignment_id", new TextShape("The fence", MaxName), true),
-            new("waits", new BooleanShape("Whether its command waits for another's end"))),
+            new("session_id", new IntegerShape("The run ID", 1, long.MaxValue), true),
+            new("assignment_id", new TextShape("The assignment ID", MaxName), true),
+            new("waits", new BooleanShape("Whether the run's command is waiting for another command to finish"))),
         0,
         MaxHeld);
 
@@ -82,13 +82,14 @@ internal sealed class Registrations(AgentClients clients, ApiSettings settings)
         new()
         {
             WorkerId = "",
-            Capabilities = [.. body.Names("capabilities", "What steps may ask for", MaxItems, MaxName, required: true) ?? []],
-            NetworkSegment = body.Name("network_segment", "Where it stands", MaxName, required: true) ?? "",
-            Environments = [.. body.Several<TargetEnvironment>("environments", "Which it serves", 3, MaxName, "each item", required: true)],
-            MaxConcurrency = body.Integer("max_concurrency", "Sessions at once; 1 when absent", 1, MaxConcurrency) ?? 1,
-            Version = body.Name("version", "Of the agent", MaxName),
+            Capabilities = [.. body.Names("capabilities",
+                "The capabilities that the worker offers to steps", MaxItems, MaxName, required: true) ?? []],
+            NetworkSegment = body.Name("network_segment", "The network segment", MaxName, required: true) ?? "",
+            Environments = [.. body.Several<TargetEnvironment>("environments", "The environments served", 3, MaxName, "each item", required: true)],
+            MaxConcurrency = body.Integer("max_concurrency", "Maximum number of concurrent runs (default: 1)", 1, MaxConcurrency) ?? 1,
+            Version = body.Name("version", "The worker version", MaxName),
             Labels = Labels(body),
-            Sandbox = [.. body.Names("sandbox", "Profiles that this machine can provide", MaxItems, MaxName) ?? []],
+            Sandbox = [.. body.Names("sandbox", "The sandbox profiles that this machine supports", MaxItems, MaxName) ?? []],
         },
         Worker(body));
 
@@ -97,14 +98,14 @@ internal sealed class Registrations(AgentClients clients, ApiSettings settings)
         new()
         {
             WorkerId = "",
-            State = body.OneOf<WorkerState>("state", "Its own word"),
-            CurrentLoad = body.Integer("current_load", "Sessions held", 0, MaxConcurrency * 10, required: true) ?? 0,
+            State = body.OneOf<WorkerState>("state", "The state that the worker reports"),
+            CurrentLoad = body.Integer("current_load", "Current run count", 0, MaxConcurrency * 10, required: true) ?? 0,
             Sessions = Held(body),
         },
         Worker(body));
 
     /// <summary><c>POST /api/v1/agent/{worker_id}/drain</c>.</summary>
-    public Task Drain(HttpContext context) => Change(context, (worker, identity) => worker.Drain(identity.Actor, "asked by the worker"));
+    public Task Drain(HttpContext context) => Change(context, (worker, identity) => worker.Drain(identity.Actor, "requested by the worker"));
 
     /// <summary><c>DELETE /api/v1/agent/{worker_id}</c>.</summary>
     public Task Unregister(HttpContext context) => Change(context, (worker, _) => worker.Unregister());
@@ -130,7 +131,7 @@ internal sealed class Registrations(AgentClients clients, ApiSettings settings)
         else context.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
-    private static string? Worker(JsonBody body) => body.Name("worker_id", "Must be the certificate's", MaxName);
+    private static string? Worker(JsonBody body) => body.Name("worker_id", "Must match the name in the client certificate", MaxName);
 
     private static ImmutableSortedDictionary<string, string> Labels(JsonBody body)
     {
@@ -139,12 +140,12 @@ internal sealed class Registrations(AgentClients clients, ApiSettings settings)
         foreach (var label in given.EnumerateObject())
         {
             if (label.Value.ValueKind != JsonValueKind.String || label.Name.Length > MaxName || label.Value.GetString()!.Length > MaxName)
-                body.Fail("labels", $"each member must be text of at most {MaxName} characters");
+                body.Fail("labels", $"each value must be a string of at most {MaxName} characters");
             else
                 labels[label.Name] = label.Value.GetString()!;
         }
 
-        if (labels.Count > MaxItems) body.Fail("labels", $"must have at most {MaxItems} members");
+        if (labels.Count > MaxItems) body.Fail("labels", $"must have at most {MaxItems} entries");
         return labels.ToImmutable();
     }
 

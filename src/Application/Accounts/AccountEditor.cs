@@ -16,8 +16,8 @@ public sealed class AccountEditor(IAccountStore store, IAccountDirectory directo
 
     private static readonly RegistryWords Words = new(
         "an account", "The account", ServiceAccount.MaxAccounts,
-        ("accounts_full", $"There are {ServiceAccount.MaxAccounts} accounts, and no more are possible."),
-        "The accounts are being changed by others; look at them");
+        ("accounts_full", $"The limit of {ServiceAccount.MaxAccounts} service accounts has been reached."),
+        "Another request is changing the service accounts. Reload them");
 
     /// <summary>Adds an account or replaces what admins set of it; its tokens and whether it is enabled stay.</summary>
     /// <param name="account">The account, valid by <see cref="AccountRules"/>.</param>
@@ -52,11 +52,12 @@ public sealed class AccountEditor(IAccountStore store, IAccountDirectory directo
         {
             var now = Time.GetUtcNow();
             if (a.Tokens.FirstOrDefault(t => t.Id == token) is not { } old) return NoToken(a, token);
-            if (!old.IsLive(now)) return Edit<ServiceAccount>.Refused("token_ended", $"The token {token} is no longer in force; create a new one.");
+            if (!old.IsLive(now)) return Edit<ServiceAccount>.Refused("token_ended",
+                $"Token {token} has expired or was revoked. Create a new token.");
             var until = now + overlap;
             var ending = overlap <= TimeSpan.Zero ? Revoked(old, now, by) : old with { ExpiresAt = until < old.ExpiresAt ? until : old.ExpiresAt };
             return WithToken(a, a.Tokens.Replace(old, ending), expiresAt, by);
-        }, a => $"{token} by {Told(a.Tokens[0])}");
+        }, a => $"{token} replaced by {Told(a.Tokens[0])}");
 
     /// <summary>Revokes a token.</summary>
     public Task<Edit<ServiceAccount>> RevokeToken(string name, string token, Author by) => Change(name, by, "account.token.revoke", a =>
@@ -80,7 +81,7 @@ public sealed class AccountEditor(IAccountStore store, IAccountDirectory directo
     protected override string AuditedName(ServiceAccount item) => ServiceAccount.SubjectPrefix + item.Name;
 
     private static Edit<ServiceAccount> NoToken(ServiceAccount account, string token) =>
-        Edit<ServiceAccount>.Refused("not_found", $"The account {account.Name} has no token {token}; its tokens are listed with it.");
+        Edit<ServiceAccount>.Refused("not_found", $"Service account {account.Name} has no token {token}. View the account to list its tokens.");
 
     private Edit<ServiceAccount> WithToken(ServiceAccount account, ImmutableArray<AccountToken> tokens, DateTimeOffset expiresAt, Author by)
     {
@@ -88,7 +89,8 @@ public sealed class AccountEditor(IAccountStore store, IAccountDirectory directo
         if (tokens.Count(t => t.IsLive(now)) >= AccountRules.MaxLiveTokens)
         {
             return Edit<ServiceAccount>.Refused(
-                "too_many_tokens", $"The account {account.Name} has {AccountRules.MaxLiveTokens} tokens in force; revoke one of them first.");
+                "too_many_tokens",
+                    $"Service account {account.Name} has reached the limit of {AccountRules.MaxLiveTokens} active tokens. Revoke one first.");
         }
 
         var secret = AccountSecret.Create();

@@ -78,7 +78,8 @@ public sealed class AccountLimits(IAccountDirectory directory, IAccountStore sto
         return (
             null,
             Refusal
-                .Of("account_budget_used", $"The account {name} may start {what} within 24 hours, and has. The next one is possible at {free:u}.")
+                .Of("account_budget_used",
+                    $"Service account {name} has reached its limit of {what} per 24 hours. The next run can start at {free:u}.")
                 .With("free_at", WireTime.Text(free))
         );
     }
@@ -87,7 +88,7 @@ public sealed class AccountLimits(IAccountDirectory directory, IAccountStore sto
     public Task ReturnStart(TenantId tenant, long start) => store.ReturnStart(tenant, start);
 
     // Removed between its token's check and now.
-    private static Refusal Gone(string name) => Refusal.Of("account_disabled", $"The account {name} was removed.");
+    private static Refusal Gone(string name) => Refusal.Of("account_disabled", $"Service account {name} was deleted.");
 
     private static ImmutableArray<string> HostsOf(SessionPlan plan) =>
         [

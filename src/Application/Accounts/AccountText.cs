@@ -11,9 +11,9 @@ internal static class AccountText
     {
         var runbooks = account.Runbooks.IsEmpty ? "all runbooks" : string.Join(", ", account.Runbooks);
         var environments = account.Environments.IsEmpty ? "all environments" : string.Join(", ", account.Environments.Select(e => e.WireName()));
-        var budget = account.StartsPerDay is { } starts ? $"; {starts} starts a day" : "";
-        var host = account.StartsPerHostPerDay is { } perHost ? $", {perHost} on one host" : "";
+        var budget = account.StartsPerDay is { } starts ? $"; {starts} runs per day" : "";
+        var host = account.StartsPerHostPerDay is { } perHost ? $", {perHost} per host" : "";
         var end = account.ExpiresAt is { } expires ? $"; until {expires:u}" : "";
-        return $"{string.Join(", ", account.Roles)} of {account.Owner}; {runbooks}; {environments}{budget}{host}{end}";
+        return $"{string.Join(", ", account.Roles)}, owned by {account.Owner}; {runbooks}; {environments}{budget}{host}{end}";
     }
 }

@@ -27,7 +27,7 @@ public sealed class VoteAuthorizer(IGrainFactory grains, AccountLimits accounts)
         return actor.Holds(Roles.Approver)
             ? new(vote)
             : Edit<DecideStep>.Refused(
-                "forbidden", $"An admin decides only while break-glass is in force for the ticket, and none is for {run.TicketId}.");
+                "forbidden", $"Admins can approve or reject only during break-glass access, which is not active for {run.TicketId}.");
     }
 
     /// <summary>Returns the error code that a vote by the actor would get, or null if the actor may vote.</summary>

@@ -45,7 +45,7 @@ internal sealed class AssuranceService(IAssuranceStore store, IAssuranceReader r
                 : NoSchedule(schedule);
 
     /// <summary>Refuses a drill schedule that is not stored.</summary>
-    public static AssuranceReply NoSchedule(string schedule) => AssuranceReply.No("not_found", $"There is no drill schedule {schedule}.");
+    public static AssuranceReply NoSchedule(string schedule) => AssuranceReply.No("not_found", $"Drill schedule {schedule} was not found.");
 
     /// <summary>Whether there is a row of some kind about something.</summary>
     public async Task<bool> Any(TenantId tenant, string kind, string field, string value)
@@ -92,7 +92,7 @@ internal sealed class AssuranceService(IAssuranceStore store, IAssuranceReader r
         await store.Add(rows, audit) == AppendOutcome.Unavailable ? Unavailable : null;
 
     /// <summary>What is answered when nobody knows whether something was stored.</summary>
-    public static AssuranceReply Unavailable { get; } = AssuranceReply.No("unavailable", "It could not be stored. Try again.");
+    public static AssuranceReply Unavailable { get; } = AssuranceReply.No("unavailable", "The record could not be saved. Try again.");
 
     public static AuditEntry Audit(Actor actor, DateTimeOffset now, string action, string about, string? traceId, string? detail = null) =>
         new(now, actor.Subject, actor.Tenant, action, about, "ok", actor.Ip, traceId, detail);

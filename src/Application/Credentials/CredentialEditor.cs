@@ -90,7 +90,7 @@ public sealed partial class CredentialEditor(
     public async Task<Rekeyed> RekeyAsync(Author author, CancellationToken cancellationToken)
     {
         var result = await values.Rekey(cancellationToken);
-        var detail = FormattableString.Invariant($"{result.Count} values sealed anew, {result.Left.Count} left");
+        var detail = FormattableString.Invariant($"{result.Count} values re-encrypted, {result.Left.Count} remaining");
         await audit.Write(author.CreateAuditEntry(time.GetUtcNow(), "installation.rekey", result.KeyId, detail), CancellationToken.None);
         // The names go only to the log, because they may belong to another tenant.
         if (result.Left.Count > 0) LogUnreadableValues(string.Join(", ", result.Left));

@@ -38,7 +38,7 @@ public sealed partial class CredentialLeases(
         var permit = await session.Credentials(worker, run);
         var (rows, refusal) = permit.Refusal is { } refused ? ([], refused) : await Rows(worker, run, permit);
         if (refusal is null && !await ledger.Grant(rows))
-            refusal = Refusal.Of("lease_replayed", "the credentials of this run were handed out before; a run gets them once");
+            refusal = Refusal.Of("lease_replayed", "the credentials for this attempt were already issued, and are issued only once");
         if (permit.Tenant.Value is not null) await Audit(worker, permit, run, refusal, traceId);
         if (refusal is not null)
         {
@@ -91,11 +91,11 @@ public sealed partial class CredentialLeases(
         {
             // Read anew: since the plan was made the credential may have been removed, or moved to another environment.
             var stored = await store.Find(permit.Tenant, use.Id, CancellationToken.None);
-            if (stored.Count == 0) return ([], Refusal.Of("unknown_credential", $"the credential {use.Id} does not exist any more"));
+            if (stored.Count == 0) return ([], Refusal.Of("unknown_credential", $"credential {use.Id} no longer exists"));
             if (stored.FirstOrDefault(v => v.Scope == permit.Environment) is not { } known)
             {
                 var environment = WireNames<TargetEnvironment>.Name(permit.Environment);
-                return ([], Refusal.Of("credential_scope", $"the credential {use.Id} has no value for {environment} any more"));
+                return ([], Refusal.Of("credential_scope", $"credential {use.Id} no longer has a value for {environment}"));
             }
 
             var ttl = Math.Clamp(use.TtlSeconds, 1, LongestSeconds);
@@ -132,7 +132,7 @@ public sealed partial class CredentialLeases(
     )
     {
         var granted = new GrantedLeases();
-        var problem = Refusal.Of("stale_assignment", "the session went on meanwhile");
+        var problem = Refusal.Of("stale_assignment", "the run is no longer at this step");
         try
         {
             foreach (var row in rows)
@@ -176,7 +176,7 @@ public sealed partial class CredentialLeases(
         }
         catch (Exception e) when (Outage.Is(e))
         {
-            problem = Refusal.Of("unavailable", "the session cannot be reached; nothing was handed out");
+            problem = Refusal.Of("unavailable", "the run is unreachable, so no credentials were issued");
         }
 
         granted.Dispose();
@@ -208,16 +208,16 @@ public sealed partial class CredentialLeases(
     [LoggerMessage(
         5405,
         LogLevel.Warning,
-        "worker {WorkerId} gets no credentials for session {SessionId} step {StepNumber} attempt {Attempt}: {Code}"
+        "Denied credentials to worker {WorkerId} for run {SessionId}, step {StepNumber}, attempt {Attempt}: {Code}"
     )]
     private partial void LogRefused(string workerId, long sessionId, int stepNumber, int attempt, string code);
 
-    [LoggerMessage(5402, LogLevel.Warning, "worker {WorkerId}, lease {LeaseId}: {News} {Detail}")]
+    [LoggerMessage(5402, LogLevel.Warning, "Worker {WorkerId}, lease {LeaseId}: {News} {Detail}")]
     private partial void LogNotGood(string workerId, string leaseId, LeaseChange news, string detail);
 
-    [LoggerMessage(5403, LogLevel.Warning, "the session of lease {LeaseId} could not be told; the ledger has it")]
+    [LoggerMessage(5403, LogLevel.Warning, "Failed to notify the run about lease {LeaseId}; the update is recorded in the lease ledger")]
     private partial void LogNotTold(Exception error, string leaseId);
 
-    [LoggerMessage(5404, LogLevel.Error, "the sealed store: {Problem}")]
+    [LoggerMessage(5404, LogLevel.Error, "Encrypted credential store error: {Problem}")]
     private partial void LogStore(string problem);
 }

@@ -33,10 +33,11 @@ public sealed partial class LeaseKeeper(
                 left.SessionId.Value, left.StepNumber, left.Attempt, ("lease", left.LeaseId), ("purpose", "cleanup"));
             var (state, problem) = left.VaultAccessor is null ? default : await revoker.Revoke(left, cancellationToken);
             if (state is not null)
-                await End(left, state.Value, state == LeaseState.Revoked ? "revoked at Vault by the host; the worker had not"
-                    : "the host had Vault end the worker's token; its leases end in Vault's own time");
+                await End(left, state.Value, state == LeaseState.Revoked
+                    ? "revoked in Vault by the server because the worker did not revoke it"
+                    : "the server asked Vault to revoke the worker's token; Vault revokes its leases asynchronously");
             else if (left.GetAbandonTime() <= now)
-                await End(left, LeaseState.Expired, problem ?? left.Detail ?? "nobody proved that it was given back");
+                await End(left, LeaseState.Expired, problem ?? left.Detail ?? "revocation was not confirmed");
             else if (problem is not null && problem != left.Detail)
                 await ledger.Note(left.WorkerId, new LeaseNote { LeaseId = left.LeaseId, News = LeaseChange.Unproven, Detail = problem }, now);
         }
@@ -55,10 +56,10 @@ public sealed partial class LeaseKeeper(
     [LoggerMessage(
         5411,
         LogLevel.Warning,
-        "lease {LeaseId} of worker {WorkerId}, session {SessionId}, ran out and nobody proved that it was given back"
+        "Lease {LeaseId} of worker {WorkerId}, run {SessionId}, expired and its revocation was not confirmed"
     )]
     private partial void LogGap(string leaseId, string workerId, string sessionId);
 
-    [LoggerMessage(5412, LogLevel.Warning, "the ledger of credentials cannot be read for now")]
+    [LoggerMessage(5412, LogLevel.Warning, "The credential lease ledger is temporarily unavailable")]
     private partial void LogNotLooked(Exception error);
 }

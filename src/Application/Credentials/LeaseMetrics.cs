@@ -8,7 +8,7 @@ public sealed class LeaseMetrics(Meter meter)
     private readonly Histogram<double> _fetches = meter.CreateHistogram(
         "credential_fetch_duration_seconds",
         "s",
-        "Time to fetch a credential, by Vault cluster; local is the host's own store",
+        "Time to fetch a credential, by Vault cluster ('local' is the built-in store)",
         advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.005, 0.025, 0.1, 0.5, 1, 5] });
 
     /// <summary>A credential was fetched, from a Vault cluster or from the host's own store (<c>local</c>).</summary>

@@ -58,6 +58,6 @@ public sealed partial class VaultRevoker(ServerVault vault, ILogger<VaultRevoker
         }
     }
 
-    [LoggerMessage(5413, LogLevel.Warning, "a lease that its worker left could not be revoked at Vault: {Problem}")]
+    [LoggerMessage(5413, LogLevel.Warning, "Failed to revoke an abandoned lease in Vault: {Problem}")]
     private partial void LogNotRevoked(string problem);
 }

@@ -24,7 +24,7 @@ public sealed class ChainVerifier(ISessionReader sessions, IRetentionStore reten
         var (tenant, session, upTo) = (head.Session.TenantId, head.Session.SessionId, head.Session.LastEventSeq);
         var archive = await retention.Find(tenant, session, cancellationToken);
         if (archive is not null && !(await IsSignedAsync(archive, cancellationToken) && archive.Head.AsSpan().SequenceEqual(head.Hash.AsSpan())))
-            return View(new(upTo, "the line that retention left is not what this installation signed, or does not end where the session does"), 0);
+            return View(new(upTo, "the retention record has an invalid signature or does not match the run's last event"), 0);
         if (archive is { Stage: RetentionStage.RemovingEvents or RetentionStage.EventsRemoved }) return View(null, upTo);
         var walk = new ChainWalk(tenant, session, archive is not null);
         while (walk.Last < upTo)

@@ -66,7 +66,8 @@ public sealed class EvidenceReportBuilder(
         var counts = await sessions.Counts(actor.Tenant, filter, cancellationToken);
         return counts.Complete && counts.Items.Sum(c => c.Count) <= MaxRuns
             ? null
-            : FieldRefusal.Create("since", $"leads to {MaxRuns:N0} runs or more, too many for one archive: choose a shorter time or an environment");
+            : FieldRefusal.Create("since",
+                $"matches {MaxRuns:N0} or more runs, which is too many for one archive; choose a shorter time range or a single environment");
     }
 
     /// <summary>Writes the archive. The filter must have a start and an end; <paramref name="extendManifest"/> adds further signed data.</summary>

@@ -22,8 +22,8 @@ public sealed class HostEditor(
 
     private static readonly RegistryWords Words = new(
         "a host", "Host", InventoryHost.MaxHosts,
-        ("inventory_full", $"The inventory holds {InventoryHost.MaxHosts} hosts, and no more are possible."),
-        "The inventory is being changed by others; look at it");
+        ("inventory_full", $"The inventory has reached the limit of {InventoryHost.MaxHosts} hosts."),
+        "Another request is changing the inventory. Reload it");
 
     /// <summary>Adds a host or replaces what people set of it; its source stays.</summary>
     /// <param name="host">The host, valid by <see cref="HostRules"/>.</param>
@@ -32,7 +32,8 @@ public sealed class HostEditor(
     {
         // An earlier release would log in with the stored key, or lose the field with its next change.
         if (host.Certificate && format is { Level: < FormatLevel.Third })
-            return Edit<InventoryHost>.Refused("cluster_upgrading", "certificate: hosts or workers of an earlier release are still there.");
+            return Edit<InventoryHost>.Refused("cluster_upgrading",
+                "certificate: upgrade all servers and workers first. Some still run an earlier release.");
         var next = host with { Source = before?.Source, MissingSince = before?.MissingSince };
         if (Problem(next, inventory) is { } problem) return problem;
         return new(before is not null && HostDifference.Of(before, next).IsEmpty ? before : next);
@@ -45,7 +46,7 @@ public sealed class HostEditor(
         var behind = inventory.Items.Values.Where(h => h.JumpHost == name).Select(h => h.Name).Order(NaturalOrder.Instance).ToList();
         if (behind.Count == 0) return null;
         var more = behind.Count > 1 ? $" and {behind.Count - 1} more" : "";
-        return Edit<InventoryHost>.Refused("host_in_use", $"Host {name} is the jump host of {behind[0]}{more}.");
+        return Edit<InventoryHost>.Refused("host_in_use", $"Host {name} is the jump host for {behind[0]}{more}.");
     });
 
     /// <summary>Imports a file; a dry run only says what would happen.</summary>
@@ -87,11 +88,11 @@ public sealed class HostEditor(
     {
         if (id is null) return null;
         if (!credentials.Of(tenant).TryGetValue(id, out var known))
-            return Edit<InventoryHost>.Refused("unknown_credential", $"There is no credential {id}.");
+            return Edit<InventoryHost>.Refused("unknown_credential", $"Credential {id} was not found.");
         if (known.Any(c => c.Scope == host.Environment)) return null;
         var scopes = string.Join(", ", known.Select(c => c.Scope.WireName()));
         return Edit<InventoryHost>.Refused(
-            "credential_scope", $"The credential {id} has a value for {scopes}, and {host.Name} belongs to {host.Environment.WireName()}.");
+            "credential_scope", $"Credential {id} has a value only for {scopes}, but {host.Name} is in {host.Environment.WireName()}.");
     }
 
     private static string DescribeRemoval(InventoryHost host) => HostAuditDetail.Format(host.Address, host, null);

@@ -26,7 +26,7 @@ public sealed class InvestigationService(
 
     /// <summary>Returns a refusal if the investigation is closed, or null.</summary>
     public static Refusal? CheckOpen(Investigation investigation) => investigation.ClosedAt is null ? null : Refusal.Of(
-        "investigation_closed", $"{investigation.ClosedBy} closed it. To continue, open another one for {investigation.TicketId}.");
+        "investigation_closed", $"{investigation.ClosedBy} closed this investigation. To continue, open a new one for {investigation.TicketId}.");
 
     /// <summary>Returns a refusal if a service account may not run commands under the profile, or null.</summary>
     public Refusal? CheckScope(Actor actor, EnvironmentProfile profile) =>
@@ -64,7 +64,8 @@ public sealed class InvestigationService(
         var active = runs.Items.Where(s => s.State is not (SessionState.Completed or SessionState.Failed or SessionState.Cancelled))
             .Sum(s => s.Count);
         if (active > 0)
-            return Edit<Investigation>.Refused("commands_running", $"{active} of its commands are running or waiting. Cancel them or wait.");
+            return Edit<Investigation>.Refused("commands_running",
+                $"The investigation has {active} running or waiting command(s). Cancel them or wait for them to finish.");
 
         var entry = CreateAuditEntry(author, "investigation.close", open.Investigation);
         var closed = await UpdateAsync(
@@ -86,7 +87,7 @@ public sealed class InvestigationService(
         {
             return Edit<Investigation>.Invalid(
                 "environment_profile",
-                $"the open investigation of {request.Ticket} is in {EnvironmentProfiles.Of(profile).Name}; close it to begin another one");
+                $"the open investigation for {request.Ticket} uses {EnvironmentProfiles.Of(profile).Name}; close it before you open another one");
         }
 
         Investigation Join(Investigation before) => AddParticipant(before, author.Actor) with
@@ -102,7 +103,7 @@ public sealed class InvestigationService(
     private async Task<Edit<Investigation>?> TryCreateAsync(Author author, InvestigationRequest request, CancellationToken cancellationToken)
     {
         if (request.Profile is not { } profile)
-            return Edit<Investigation>.Invalid("environment_profile", "is required: no investigation of this ticket is open");
+            return Edit<Investigation>.Invalid("environment_profile", "is required because no investigation of this ticket is open");
         if (CheckScope(author.Actor, profile) is { } outOfScope) return new(null, outOfScope);
 
         var created = new Investigation

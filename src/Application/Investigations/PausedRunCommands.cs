@@ -27,7 +27,7 @@ public static class PausedRunCommands
         if (other is not null)
         {
             var allowed = hosts.IsEmpty ? "none" : string.Join(", ", hosts);
-            return Edit<AdHocCommand>.Invalid("hosts", $"{other} is no host of the run; it has {allowed}");
+            return Edit<AdHocCommand>.Invalid("hosts", $"{other} is not one of the run's hosts; allowed hosts: {allowed}");
         }
 
         AdHocCommand ApplyDefault(AdHocCommand each) => each.Hosts.IsEmpty ? each with { Hosts = hosts } : each;

@@ -20,12 +20,13 @@ public sealed class PolicyProposalService(
 {
     private static readonly Refusal AlreadyDecided = Refusal.Of("proposal_decided", "This proposal has already been accepted or declined.");
     private static readonly Refusal Outdated =
-        Refusal.Of("policy_changed", "Another policy came into force since this one was proposed: propose the change again.");
+        Refusal.Of("policy_changed", "The active policy has changed since this proposal was made. Propose the change again.");
 
     /// <summary>Proposes a policy that differs from the active one.</summary>
     public async Task<Edit<PolicyProposal>> ProposeAsync(Author author, PolicyData proposed, string reason, CancellationToken cancellationToken)
     {
-        if (proposed.Revision == policy.Of(author.Actor.Tenant).Revision) return Edit<PolicyProposal>.Invalid("data", "is what is in force already");
+        if (proposed.Revision == policy.Of(author.Actor.Tenant).Revision) return Edit<PolicyProposal>.Invalid("data",
+            "is identical to the active policy");
         if (CheckEditable() is { } refusal) return new(null, refusal);
         var proposal = await proposer.Propose(author.Actor, proposed, reason, author.TraceId, onlyNews: false, cancellationToken);
         return proposal is null
@@ -55,13 +56,14 @@ public sealed class PolicyProposalService(
 
     private Refusal? CheckAcceptance(Actor actor, PolicyProposal proposal)
     {
-        if (actor.Person == proposal.ProposedFor) return Refusal.Of("self_confirm", "Another admin has to accept it.");
+        if (actor.Person == proposal.ProposedFor) return Refusal.Of("self_confirm", "Another admin must accept this proposal.");
         if (proposal.SourceEditors is { } editors && (editors.Contains(actor.Person) || editors.Contains(actor.Subject)))
         {
             return Refusal.Of(
                 "self_confirm",
-                $"You created or changed the source {proposal.GetSourceName()}, so you cannot accept its proposals. Ask an admin other than "
-                    + $"{string.Join(", ", editors)}, or propose the same text with `cavra policy propose` and have another admin accept it.");
+                $"You created or changed the repository {proposal.GetSourceName()}, so you cannot accept its proposals. "
+                    + $"Ask an admin other than {string.Join(", ", editors)}, "
+                    + "or propose the same text with `cavra policy propose` and have another admin accept it.");
         }
 
         if (format.Level < FormatLevel.Fourth)
@@ -70,5 +72,6 @@ public sealed class PolicyProposalService(
     }
 
     private Refusal? CheckEditable() =>
-        policy.File is { } file ? Refusal.Of("policy_in_file", $"This installation keeps its policy in the file {file}: change it there.") : null;
+        policy.File is { } file ? Refusal.Of("policy_in_file",
+            $"This instance reads its policy from {file}. Edit that file to change the policy.") : null;
 }

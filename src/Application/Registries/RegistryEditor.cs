@@ -8,7 +8,7 @@ namespace Cavra.Actors.Application.Registries;
 /// <param name="The">Before its name: <c>Host</c>.</param>
 /// <param name="Most">How many a tenant may have.</param>
 /// <param name="Full">Code and explanation when it has so many.</param>
-/// <param name="Busy">Who is changing them: <c>The inventory is being changed by others; look at it</c>.</param>
+/// <param name="Busy">Who is changing them: <c>Another request is changing the inventory. Reload it</c>.</param>
 public sealed record RegistryWords(string A, string The, int Most, (string Code, string Detail) Full, string Busy);
 
 /// <summary>
@@ -22,7 +22,7 @@ public abstract class RegistryEditor<T>(IRegistryStore<T> store, IRegistryDirect
     // Somebody else wins each time: with so many changes at once a person should look first.
     private const int MostTries = 10;
 
-    private readonly Edit<T> _missing = Edit<T>.Refused("not_found", $"There is no such {words.A.Split(' ')[1]}, or it is not yours.");
+    private readonly Edit<T> _missing = Edit<T>.Refused("not_found", $"The {words.A.Split(' ')[1]} was not found, or you do not have access to it.");
 
     /// <summary>The clock that changes are dated by.</summary>
     protected TimeProvider Time => time;
@@ -91,9 +91,9 @@ public abstract class RegistryEditor<T>(IRegistryStore<T> store, IRegistryDirect
     /// <summary>Why a change from an outdated version is refused.</summary>
     protected virtual string WhyConflict(string name, T? before, long seen) => (seen, before) switch
     {
-        (0, _) => $"There is {words.A} {name} already.",
-        (_, null) => $"{words.The} {name} was removed.",
-        _ => $"{words.The} {name} was changed by {before.UpdatedBy}; look at it and try again.",
+        (0, _) => $"There is already {words.A} named {name}.",
+        (_, null) => $"{words.The} {name} was deleted.",
+        _ => $"{words.The} {name} was changed by {before.UpdatedBy}. Reload it and try again.",
     };
 
     /// <summary>The version of a changed thing.</summary>

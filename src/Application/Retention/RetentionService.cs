@@ -44,7 +44,7 @@ public sealed class RetentionService(IRetentionStore store, IEvidenceReader evid
     {
         // A ticket can be held before its first run. An unknown run number is a mistake, and must not look like a hold.
         if (run is not null && await evidence.Head(author.Actor.Tenant, new(run.Value), cancellationToken) is null)
-            return Edit<RetentionHold>.Refused("not_found", $"There is no run {run}.");
+            return Edit<RetentionHold>.Refused("not_found", $"Run {run} was not found.");
 
         var now = time.GetUtcNow();
         var (kind, subject) = run is { } number ? (HoldKind.Run, number.ToString(CultureInfo.InvariantCulture)) : (HoldKind.Ticket, ticket!);

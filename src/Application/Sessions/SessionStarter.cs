@@ -54,7 +54,7 @@ public sealed class SessionStarter(IGrainFactory grains, ISessionIds ids, IIdemp
         if (start is { } counted && (reply.Replayed || reply.Refusal is not null)) await accounts.ReturnStart(tenant, counted);
         if (reply.Replayed) return new() { Earlier = await Earlier(tenant, ask.Idempotency!, cancellationToken) };
         if (reply.Refusal is not null) return new() { Refusal = reply.Refusal };
-        var view = reply.View ?? throw new InvalidOperationException($"session {id} answered a creation with neither view nor refusal");
+        var view = reply.View ?? throw new InvalidOperationException($"creating run {id} returned neither a result nor an error");
         return new() { View = useWorkers && !await UsesWorkers(tenant) ? await LeftByBackout(view, ask.TraceId) : view };
     }
 
@@ -70,7 +70,8 @@ public sealed class SessionStarter(IGrainFactory grains, ISessionIds ids, IIdemp
 
     /// <summary>Why a plan may not run below a paused run, which keeps what it acts on until somebody answers it; null when it only looks.</summary>
     public static Refusal? Changes(SessionPlan plan) => SessionTargets.Any(plan)
-        ? Refusal.Of("changes_held_targets", "The paused run holds these hosts until it is answered. Until then a command can only look at them.")
+        ? Refusal.Of("changes_held_targets",
+            "The paused run has locked these hosts. Only read-only commands can run on them until the run is resumed or ended.")
         : null;
 
     /// <summary>
@@ -93,12 +94,12 @@ public sealed class SessionStarter(IGrainFactory grains, ISessionIds ids, IIdemp
 
     private async Task<SessionId> Earlier(TenantId tenant, IdempotencyMark mark, CancellationToken cancellationToken) =>
         (await marks.Find(tenant, mark.Key, cancellationToken))?.Session
-            ?? throw new InvalidOperationException($"the key of a repeated start names no session in {tenant.Value}");
+            ?? throw new InvalidOperationException($"the idempotency key of a repeated start matches no run in {tenant.Value}");
 
     // A backout that came between the look at the flag and the session's first commit has not seen the session: it is ended here.
     private async Task<SessionView> LeftByBackout(SessionView view, string? trace)
     {
-        var end = new CancelSession("worker orchestration was switched off while it started", Backout: true)
+        var end = new CancelSession("worker orchestration was turned off while the run was starting", Backout: true)
         {
             Actor = Actor.System(view.TenantId),
             TraceId = trace,

@@ -15,14 +15,14 @@ public sealed class SourceEditor(
     private const int PushIdBytes = 24;
 
     private static readonly RegistryWords Words = new(
-        "a source", "Source", RunbookSource.MaxSources,
-        ("sources_full", $"There are {RunbookSource.MaxSources} sources, and no more are possible."),
-        "The sources are being changed by others; look at them");
+        "a repository", "Repository", RunbookSource.MaxSources,
+        ("sources_full", $"The limit of {RunbookSource.MaxSources} repositories has been reached."),
+        "Another request is changing the repositories. Reload them");
 
     /// <summary>Adds or replaces a source. It keeps the address that pushes call.</summary>
     public Task<Edit<RunbookSource>> Put(RunbookSource asked, Author by) => Put(asked.Name, by, SourceChange.PutAction, (before, registry) =>
         asked.Credential is { } id && !credentials.Of(registry.Tenant).ContainsKey(id)
-            ? Edit<RunbookSource>.Refused("unknown_credential", $"There is no credential {id}.")
+            ? Edit<RunbookSource>.Refused("unknown_credential", $"Credential {id} was not found.")
             : new(asked with { PushId = before?.PushId ?? RandomNumberGenerator.GetHexString(PushIdBytes, lowercase: true) }),
         (before, after) => SourceChange.Describe(before, after, by.Actor.Owner));
 

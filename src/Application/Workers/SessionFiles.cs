@@ -8,7 +8,7 @@ namespace Cavra.Actors.Application.Workers;
 /// <summary>Files that pass between the store and the worker that has their session: inputs of its steps, and what these keep.</summary>
 public sealed class SessionFiles(IInputFileStore given, IKeptFileStore kept, KeptFileSettings settings)
 {
-    private const string NotIts = "The session is not this worker's, or none of its steps keeps files.";
+    private const string NotIts = "The run is not assigned to this worker, or none of its steps has artifacts.";
 
     /// <summary>The content of an input file; null when the worker has no session with such a file.</summary>
     public async Task<byte[]?> Load(AgentClient client, SessionId session, string digest, CancellationToken cancellationToken) =>
@@ -33,14 +33,14 @@ public sealed class SessionFiles(IInputFileStore given, IKeptFileStore kept, Kep
         if (!piece.Content.IsEmpty)
             return await kept.Add(session, piece.Sha256, client.Worker, piece.Offset, piece.Content, cancellationToken) is { } added
                 ? (added, null)
-                : (null, Refusal.Of("not_found", "The worker has announced no such file."));
+                : (null, Refusal.Of("not_found", "The worker has not started an upload for this file."));
         if (await client.TenantOfKept(session) is not { } tenant) return (null, Refusal.Of("not_found", NotIts));
         var file = new KeptFileId(tenant, session, piece.Sha256);
         if (await kept.Begin(file, piece.Size, client.Worker, settings.Limits, cancellationToken) is not { } stand)
-            return (null, Refusal.Of("files_full", $"There is no room for a kept file of {piece.Size} bytes."));
+            return (null, Refusal.Of("files_full", $"There is not enough storage for an artifact of {piece.Size} bytes."));
         if (stand.IsWhole || stand.Stored < piece.Size) return (stand, null);
         return await kept.Finish(file, cancellationToken)
             ? (stand with { IsWhole = true }, null)
-            : (null, Refusal.Of("digest_mismatch", "What was stored is not what was announced. It is gone and may be sent again."));
+            : (null, Refusal.Of("digest_mismatch", "The uploaded content does not match the declared file and was discarded. Upload it again."));
     }
 }

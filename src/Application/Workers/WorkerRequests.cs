@@ -46,7 +46,7 @@ public static class WorkerRequests
             "environments must list dev, staging or prod",
         { MaxConcurrency: < 1 or > MaxConcurrency } => $"max_concurrency must be from 1 to {MaxConcurrency}",
         _ when request.Labels is not { Count: <= MaxItems } || !request.Labels.All(l => IsName(l.Key, MaxName) && IsText(l.Value, MaxName)) =>
-            $"labels must be at most {MaxItems} texts of at most {MaxName} characters",
+            $"labels must be at most {MaxItems} strings of at most {MaxName} characters",
         _ => null,
     };
 
@@ -76,16 +76,16 @@ public static class WorkerRequests
         _ when !IsName(request.Host, InventoryHost.MaxName) || !IsName(request.Login, InventoryHost.MaxName) => "host and login must be host names",
         _ when !IsNonce(request.Nonce) => $"nonce must be {NonceLength} hex digits",
         _ when !IsName(request.PublicKey, MaxId) || !SshAuthority.Takes(request.PublicKey) => "public_key must be a key of type ecdsa-sha2-nistp256",
-        _ when !Enum.IsDefined(request.Call) => "call must be the step, its preview or its kept files",
+        _ when !Enum.IsDefined(request.Call) => "call must identify the step, its preview or its artifacts",
         _ => FindInvalidField(request.Run),
     };
 
     /// <summary>Validates a part of a kept file.</summary>
     public static string? FindInvalidField(KeptFileChunk? request) => request switch
     {
-        _ when request?.Sha256 is null || !InputFile.IsDigest(request.Sha256) => "sha256 must be a SHA-256 in lower-case hex",
+        _ when request?.Sha256 is null || !InputFile.IsDigest(request.Sha256) => "sha256 must be a SHA-256 digest in lowercase hex",
         { Size: < 0 } or { Offset: < 0 } => "size and offset must not be negative",
-        { Content.Length: > KeptFile.PieceBytes } => $"a part of a file must have at most {KeptFile.PieceBytes} bytes",
+        { Content.Length: > KeptFile.PieceBytes } => $"a file chunk must not exceed {KeptFile.PieceBytes} bytes",
         _ => null,
     };
 

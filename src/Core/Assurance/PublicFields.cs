@@ -72,13 +72,13 @@ public sealed class PublicFields(JsonElement body, string at = "")
     {
         Note(name, () => new TextShape(meaning, MaxLabel), absent is null);
         if (!Find(name, out var value)) return absent ?? Missing(name, "");
-        if (value.ValueKind != JsonValueKind.String) throw Wrong(name, "must be text");
+        if (value.ValueKind != JsonValueKind.String) throw Wrong(name, "must be a string");
         var text = value.GetString()!.Trim();
         if (text.Length == 0)
             throw Wrong(name, "must not be empty");
         return text.Length <= MaxLabel && !text.Any(char.IsControl)
             ? text
-            : throw Wrong(name, $"must have at most {MaxLabel} characters, none of them a control character");
+            : throw Wrong(name, $"must have at most {MaxLabel} characters and no control characters");
     }
 
     /// <summary>Free text that may be absent, null or empty.</summary>
@@ -89,7 +89,7 @@ public sealed class PublicFields(JsonElement body, string at = "")
             return "";
         return value.ValueKind == JsonValueKind.String && value.GetString()!.Length <= max
             ? value.GetString()!
-            : throw Wrong(name, $"must be text of at most {max} characters");
+            : throw Wrong(name, $"must be a string of at most {max} characters");
     }
 
     /// <summary>A label that may be absent, null or empty, which are all null here.</summary>
@@ -172,7 +172,7 @@ public sealed class PublicFields(JsonElement body, string at = "")
         if (!Find(name, out var value)) return absent ?? [];
         if (value.ValueKind == JsonValueKind.Null && absent is null) return [];
         if (value.ValueKind != JsonValueKind.Array || value.GetArrayLength() > MaxItems || (absent is not null && value.GetArrayLength() == 0))
-            throw Wrong(name, $"must be a {(absent is null ? "" : "non-empty ")}list of at most {MaxItems} texts");
+            throw Wrong(name, $"must be a {(absent is null ? "" : "non-empty ")}list of at most {MaxItems} strings");
         return
         [
             .. value
@@ -182,7 +182,7 @@ public sealed class PublicFields(JsonElement body, string at = "")
                     && item.GetString()!.Trim() is { Length: > 0 and <= MaxLabel } text
                     && !text.Any(char.IsControl)
                         ? text
-                        : throw Wrong(name, $"must hold texts of 1 to {MaxLabel} characters")
+                        : throw Wrong(name, $"must contain strings of 1 to {MaxLabel} characters")
                 ),
         ];
     }
@@ -213,10 +213,10 @@ public sealed class PublicFields(JsonElement body, string at = "")
         var members = ImmutableSortedDictionary.CreateBuilder<string, T>(StringComparer.Ordinal);
         if (!Given(name, out var value)) return members.ToImmutable();
         if (value.ValueKind != JsonValueKind.Object || value.EnumerateObject().Count() > MaxItems)
-            throw Wrong(name, $"must be an object of at most {MaxItems} members");
+            throw Wrong(name, $"must be an object with at most {MaxItems} entries");
         foreach (var member in value.EnumerateObject())
         {
-            if (member.Value.ValueKind != JsonValueKind.Object || member.Name.Length > MaxLabel) throw Wrong(name, "must hold objects");
+            if (member.Value.ValueKind != JsonValueKind.Object || member.Name.Length > MaxLabel) throw Wrong(name, "must contain objects");
             members[member.Name] = read(Within(member.Value, $"{At(name)}.{member.Name}"));
         }
 

@@ -30,8 +30,8 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
         page = Put(page, "common", Table(Rows(FrameSchemas.Described(FrameKind.All[0]), "", n => Common.Concat(OfSession).Contains(n), [])));
         var described = new HashSet<string>(StringComparer.Ordinal);
         page = Put(page, "frames", string.Join('\n', FrameKind.All.Select(kind => Frame(kind, described))));
-        page = Put(page, "codes", Lines("code | | meaning", AckCodes.All.Select(c => $"`{c.Code}` | {(c.AsksAgain ? "again" : "")} | {c.Meaning}")));
-        page = Put(page, "ends", Lines("close code | reason | meaning", ChannelEnds.All.Select(e => $"{e.Code} | {e.Reason} | {e.Meaning}")));
+        page = Put(page, "codes", Lines("Code | Retry | Description", AckCodes.All.Select(c => $"`{c.Code}` | {(c.AsksAgain ? "yes" : "no")} | {c.Meaning}")));
+        page = Put(page, "ends", Lines("Close code | Reason | Description", ChannelEnds.All.Select(e => $"{e.Code} | {e.Reason} | {e.Meaning}")));
         GeneratedDocument.Difference(Page, page).ShouldBeNull();
     }
 
@@ -45,7 +45,7 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
 
     private string Requests()
     {
-        var text = new StringBuilder("| request | |\n|---|---|\n");
+        var text = new StringBuilder("| Request | Description |\n|---|---|\n");
         var details = new StringBuilder();
         foreach (var endpoint in fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>())
         {
@@ -54,8 +54,8 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
             var request = $"{endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods[0]} /{endpoint.RoutePattern.RawText!.Trim('/')}";
             text.Append($"| `{request}` | {doc.Summary} |\n");
             if (doc.Body is null && doc.Query.IsEmpty) continue;
-            details.Append($"\n`{request}`{(doc.Body is null ? " with these parameters" : "")}, answered with\n`{doc.AnswerExample}`:\n\n");
-            if (doc.Body?.Name == "StepResult") details.Append("The members of `step.result`, below.\n");
+            details.Append($"\n`{request}` returns, for example,\n`{doc.AnswerExample}`. {(doc.Body is null ? "Query parameters" : "Request fields")}:\n\n");
+            if (doc.Body?.Name == "StepResult") details.Append("The same fields as the `session.result` frame.\n");
             else details.Append(Table(doc.Body?.Schema is { } schema
                 ? Rows(schema(), "", _ => true, null)
                 : doc.Query.Select(f => (Name(f.Name, f.Required), SchemaWords.Of(JsonNode.Parse(f.Schema)!), f.Description))));
@@ -67,7 +67,7 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
     private static string Frame(FrameKind kind, HashSet<string> described)
     {
         var schema = FrameSchemas.Described(kind);
-        var way = kind is { GoesUp: true, GoesDown: true } ? "both ways" : kind.GoesUp ? "from the worker" : "to the worker";
+        var way = kind is { GoesUp: true, GoesDown: true } ? "in both directions" : kind.GoesUp ? "from the worker" : "to the worker";
         string[] shared = kind.Type.IsAssignableTo(typeof(SessionFrame)) ? [.. Common, .. OfSession] : Common;
         return $"### `{kind.Name}`, {way}\n\n{Table(Rows(schema, "", n => !shared.Contains(n), described))}";
     }
@@ -80,8 +80,8 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
         var rows = members.Select(m => (m.Name, Words: Choice().Match(m.Value), m.Meaning)).ToList();
         var plain = rows.Where(r => !r.Words.Success && r.Meaning.Split(' ').Length < 4 || r.Meaning == "As in the command.").ToList();
         var table = rows.Except(plain).Select(r => $"{r.Name} | {(r.Words.Success ? $"{r.Words.Value}. " : "")}{r.Meaning}").ToList();
-        var text = table.Count == 0 ? "" : $"| member | meaning |\n|---|---|\n{string.Concat(table.Select(r => $"| {r} |\n"))}";
-        return text + (plain.Count == 0 ? "" : $"{(table.Count == 0 ? "" : "\nAlso ")}{string.Join(", ", plain.Select(r => r.Name))}.\n");
+        var text = table.Count == 0 ? "" : $"| Field | Description |\n|---|---|\n{string.Concat(table.Select(r => $"| {r} |\n"))}";
+        return text + (plain.Count == 0 ? "" : $"{(table.Count == 0 ? "" : "\nOther fields: ")}{string.Join(", ", plain.Select(r => r.Name))}.\n");
     }
 
     private static string Lines(string head, IEnumerable<string> rows) =>

@@ -62,8 +62,8 @@ public sealed class FrameSchemaTests(ApiFixture fixture)
     }
 
     [Theory]
-    [InlineData("""{"type":"step.output","hunter2-hunter2":{""", "$", "JSON in UTF-8 with no member twice")]
-    [InlineData("""{"type":"step.output","message_id":"a","message_id":"b"}""", "$", "JSON in UTF-8 with no member twice")]
+    [InlineData("""{"type":"step.output","hunter2-hunter2":{""", "$", "UTF-8 JSON without duplicate keys")]
+    [InlineData("""{"type":"step.output","message_id":"a","message_id":"b"}""", "$", "UTF-8 JSON without duplicate keys")]
     [InlineData("""["hunter2-hunter2"]""", "$", "an object")]
     [InlineData("""{"type":"hunter2-hunter2"}""", "$.type", "session.ack, session.preflight, step.started, step.output, session.result or ack")]
     [InlineData("""{"type":"session.ack","session_id":1,"assignment_id":"a","accepted":"hunter2-hunter2"}""", "$.accepted", "true or false")]

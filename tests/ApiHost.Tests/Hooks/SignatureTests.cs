@@ -40,7 +40,7 @@ public sealed class SignatureTests(ApiFixture fixture)
 
         var late = await hook.DeliverSigned("{}", DateTimeOffset.UtcNow.AddMinutes(minutes));
 
-        late.ShouldBeProblem(401, "unauthorized")["detail"].GetString()!.ShouldContain("at most 5 minutes");
+        late.ShouldBeProblem(401, "unauthorized")["detail"].GetString()!.ShouldContain("within 5 minutes");
     }
 
     [Theory]

@@ -14,7 +14,7 @@ public sealed class RestartTests
         using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
         string log;
         while (!(log = await ReadLog(host)).Contains("recovery: nudged", StringComparison.Ordinal)) await tick.WaitForNextTickAsync(bound.Token);
-        log.IndexOf("The API listens on", StringComparison.Ordinal).ShouldBeInRange(0, log.IndexOf("recovery: nudged", StringComparison.Ordinal));
+        log.IndexOf("The API is listening on", StringComparison.Ordinal).ShouldBeInRange(0, log.IndexOf("recovery: nudged", StringComparison.Ordinal));
     }
 
     private static async Task<string> ReadLog(TestHost host)

@@ -27,7 +27,7 @@ public sealed class VaultSignerTests
             var signer = VaultSigner.Read(new ConfigurationBuilder().AddInMemoryCollection(settings).Build(), vault)!;
 
             (await Should.ThrowAsync<VaultException>(() => signer.PublicKeys(new TenantId(tenant), CancellationToken.None)))
-                .Message.ShouldContain("the tenant's name cannot stand");
+                .Message.ShouldContain("the tenant name cannot be used");
         }
         finally
         {

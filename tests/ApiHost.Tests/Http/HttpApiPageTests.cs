@@ -22,31 +22,35 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
         var page = new StringBuilder("""
             # HTTP API
 
-            Made from the code (`CAVRA_WRITE_DOCS=1 ./cavra test HttpApiPage`). Bodies, parameters and examples: `/openapi/v1.json` of your installation.
+            This page lists the endpoints, roles and error codes of the HTTP API. For request bodies, parameters and examples, see
+            `/openapi/v1.json` on your server. The page is generated from the code (`CAVRA_WRITE_DOCS=1 ./cavra test HttpApiPage`).
 
             ## Conventions
 
-            - Names are snake_case, times RFC 3339 in UTC. Unknown request fields are refused; later releases may add fields to answers.
-            - `Authorization: Bearer TOKEN`, [of your issuer](../guides/identity.md) or of a [service account](../guides/accounts.md). Another tenant's objects are 404.
-            - A POST that changes something takes `Idempotency-Key`: for 24 hours the same key with the same body gets the first answer.
-            - Lists take `limit` (1 to 200, default 50) and `cursor`, and answer `items` and `next_cursor`.
-            - `If-Match` and `ETag` keep a change from overwriting another, where an object has a version. `traceparent` is accepted and returned.
+            - Field names are snake_case, and times are RFC 3339 in UTC. Unknown request fields are rejected. Later releases may add response fields.
+            - Authenticate with `Authorization: Bearer TOKEN`, using a token from your [identity provider](../guides/identity.md) or a
+              [service account](../guides/accounts.md). Requests for another tenant's objects return 404.
+            - POST requests that make changes accept an `Idempotency-Key` header. For 24 hours, repeating a request with the same key and body
+              returns the original response.
+            - List endpoints accept `limit` (1 to 200, default 50) and `cursor`, and return `items` and `next_cursor`.
+            - Versioned objects have an `ETag`. Send it as `If-Match` to avoid overwriting a concurrent change.
+            - The server accepts and returns the `traceparent` header.
 
             ## Roles
 
-            No role includes another. Other names in a token's roles are groups, which quorums may ask for.
+            Roles are independent: no role includes another. Any other name in a token's roles is treated as a group, which approval rules can require.
 
-            | role | is for |
+            | Role | Permissions |
             |---|---|
-            | `viewer` | reading |
-            | `operator` | starting and controlling runs |
-            | `approver` | approving steps, never of one's own run |
-            | `admin` | runbooks, workers, credentials, flags, break-glass |
-            | `auditor` | the audit log and evidence |
+            | `viewer` | Read-only access |
+            | `operator` | Start and control runs |
+            | `approver` | Approve steps, except in your own runs |
+            | `admin` | Manage runbooks, workers, credentials, feature flags and break-glass access |
+            | `auditor` | Read the audit log and evidence |
 
             ## Requests
 
-            | request | does | roles |
+            | Request | Description | Roles |
             |---|---|---|
 
             """);
@@ -56,41 +60,49 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
 
             ## Live events
 
-            `/ws/executions/{id}` sends a run's [events](events.md), each as one text, and those since `last_event_id` (header or parameter) first. The token stands in `Authorization`.
-            A browser cannot set that header: it offers the subprotocols `cavra.v1` and `bearer.TOKEN`, and is answered `cavra.v1`.
+            The WebSocket endpoint `/ws/executions/{id}` streams a run's [events](events.md), one per text message. To resume, pass `last_event_id`
+            as a header or query parameter. The server sends the events after that ID first.
 
-            | closed with | because |
+            Send the token in the `Authorization` header. Browsers cannot set that header, so they offer the subprotocols `cavra.v1` and
+            `bearer.TOKEN` instead, and the server selects `cavra.v1`.
+
+            | Close code | Reason |
             |---|---|
 
             """);
         foreach (var end in SocketEnd.Told) page.Append($"| {end.Code} | {end.Reason} |\n");
         page.Append("""
 
-            ## What changed
+            ## Change notifications
 
-            `GET /api/v1/events` stays open and names what changed in the tenant, so that a client need not ask again and again:
+            `GET /api/v1/events` streams server-sent events that identify which objects changed in the tenant, so clients do not need to poll:
 
                 curl -N -H "Authorization: Bearer $TOKEN" https://cavra.example/api/v1/events
 
                 id: 1766412345123
                 data: {"reset":false,"changes":[{"type":"run","id":"4711"},{"type":"approval","id":"appr-4711-1"}]}
 
-            After `reset` a client asks for everything that it shows; so the stream begins. A change without `id` means several things of its type. Something may be named
-            again though the client knows it. With the last `id` as `Last-Event-ID`, any host goes on from there. The stream ends with the token.
+            - When `reset` is true, reload everything that you display. A new stream starts with a reset.
+            - A change without an `id` means that several objects of that type changed.
+            - The stream can report a change that you have already seen.
+            - To resume on any server, send the last event's `id` as `Last-Event-ID`.
+            - The stream closes when the token expires.
+
 
             """);
-        page.Append($"Types: {string.Join(", ", ChangeTypes.All.Select(t => $"`{t}`"))}.\n");
+        page.Append($"Change types: {string.Join(", ", ChangeTypes.All.Select(t => $"`{t}`"))}.\n");
         page.Append("""
 
             ## Errors
 
-            `application/problem+json` with `code` (its meaning never changes), `title`, `status`, `detail`, and `trace_id`, by which the host's log has more. A 400 has
-            `errors` by field, a denial by policy its `rules`.
+            Errors use the `application/problem+json` format, with the fields `code`, `title`, `status`, `detail` and `trace_id`. The meaning of a
+            `code` never changes. Search the server log for the `trace_id` to find more details. A 400 response lists `errors` by field, and a
+            policy denial lists the `rules` that caused it.
 
             """);
         foreach (var status in Problems.Codes.GroupBy(Problems.StatusOf).OrderBy(s => s.Key))
         {
-            page.Append($"\n| {status.Key} | |\n|---|---|\n");
+            page.Append($"\n| {status.Key} | Title |\n|---|---|\n");
             foreach (var code in status.Order(StringComparer.Ordinal)) page.Append($"| `{code}` | {Problems.TitleOf(code)} |\n");
         }
 

@@ -112,10 +112,10 @@ public sealed class IssuerTokenTests : IAsyncLifetime
         var answer = await host.Client(token).Get("/api/v1/executions");
 
         answer.ShouldBeProblem(401, "unauthorized")["detail"].GetString()!.ShouldContain(
-            "its claim tenant names no tenant: missing (CAVRA_CLAIMS__TENANT");
+            "its claim tenant does not identify a tenant: missing (CAVRA_CLAIMS__TENANT");
         var log = await ReadLog(host);
         log.ShouldContain("\"WARN\"");
-        log.ShouldContain("its claim tenant names no tenant");
+        log.ShouldContain("its claim tenant does not identify a tenant");
         foreach (var text in new[] { answer.Text, log }) text.ShouldNotContain(token[..30]);
     }
 
@@ -129,7 +129,7 @@ public sealed class IssuerTokenTests : IAsyncLifetime
             await using var file = new FileStream(Path.Combine(host.Data.Logs, "api.log"), FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
             using var reader = new StreamReader(file);
             var written = (await reader.ReadToEndAsync(bound.Token)).Split('\n')[..^1];
-            var refusals = written.Where(l => l.Contains("A token was refused", StringComparison.Ordinal)).ToList();
+            var refusals = written.Where(l => l.Contains("Token rejected", StringComparison.Ordinal)).ToList();
             if (refusals.Count > 0) return string.Join('\n', refusals);
             await tick.WaitForNextTickAsync(bound.Token);
         }

@@ -31,15 +31,17 @@ public sealed class TokenFaultTests : IDisposable
         var parts = Mint(Good).Split('.');
 
         (await Fault(string.Join('.', parts))).ShouldBeNull();
-        (await Fault($"{parts[0]}.{parts[1]}.{Base64Url.EncodeToString(new byte[64])}")).ShouldBe("its signature is wrong");
-        (await Fault(Mint(Good with { KeyId = "other" }))).ShouldBe("its signature is by a key that the issuer does not publish (CAVRA_JWKS)");
+        (await Fault($"{parts[0]}.{parts[1]}.{Base64Url.EncodeToString(new byte[64])}")).ShouldBe("its signature is invalid");
+        (await Fault(Mint(Good with { KeyId = "other" }))).ShouldBe(
+            "its signature uses a key that the identity provider does not publish (CAVRA_JWKS)");
         (await Fault(Mint(Good with { Issuer = "https://x" }))).ShouldBe(
-            "its claim iss is \"https://x\", and tokens come from 'cavra-development' here (CAVRA_ISSUER)");
-        (await Fault(Mint(Good with { Audience = "cavra/" }))).ShouldBe("its claim aud is \"cavra/\", and this API is 'cavra' (CAVRA_AUDIENCE)");
-        (await Fault(Mint(Good with { ExpiresIn = TimeSpan.Zero }))).ShouldBe($"its claim exp is over since {_time.GetUtcNow():u}");
+            "its claim iss is \"https://x\", but the server expects 'cavra-development' (CAVRA_ISSUER)");
+        (await Fault(Mint(Good with { Audience = "cavra/" }))).ShouldBe(
+            "its claim aud is \"cavra/\", but the server expects 'cavra' (CAVRA_AUDIENCE)");
+        (await Fault(Mint(Good with { ExpiresIn = TimeSpan.Zero }))).ShouldBe($"its claim exp shows that it expired at {_time.GetUtcNow():u}");
         // Clocks differ: a minute early is no fault, a second late is one.
         (await Fault(Mint(Good with { NotBefore = TimeSpan.FromSeconds(59) }))).ShouldBeNull();
-        (await Fault(Mint(Good with { NotBefore = TimeSpan.FromSeconds(62) }))).ShouldBe("its claim nbf is later than now, or no time");
+        (await Fault(Mint(Good with { NotBefore = TimeSpan.FromSeconds(62) }))).ShouldBe("its claim nbf is in the future or is not a timestamp");
     }
 
     [Fact]
@@ -72,7 +74,7 @@ public sealed class TokenFaultTests : IDisposable
 
         read.Keys.ShouldBe(["rsa", "ec"], ignoreOrder: true);
         read["rsa"].ShouldBeOfType<Microsoft.IdentityModel.Tokens.RsaSecurityKey>();
-        Should.Throw<FormatException>(() => IssuerKeys.Read("<html>")).Message.ShouldStartWith("it is no JWKS document");
+        Should.Throw<FormatException>(() => IssuerKeys.Read("<html>")).Message.ShouldStartWith("not a valid JWKS document");
     }
 
     private static string Rsa(string id, RSA key, string more)

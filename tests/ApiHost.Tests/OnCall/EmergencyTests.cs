@@ -47,7 +47,7 @@ public sealed class EmergencyTests(EmergencyTests.Installation shared) : IClassF
         noted.GetProperty("not_asked").EnumerateArray().Select(p => p.GetString()).ShouldBe(["abel", "anna"]);
         noted.GetProperty("review_due_at").GetDateTimeOffset().ShouldBeGreaterThan(DateTimeOffset.UtcNow.AddHours(23));
 
-        (await RunTable.Of(_tenant)).ShouldContain(r => r.Contains($",nobody was asked: emergency change em-{id},", StringComparison.Ordinal));
+        (await RunTable.Of(_tenant)).ShouldContain(r => r.Contains($",approval bypassed: emergency change em-{id},", StringComparison.Ordinal));
 
         var path = $"/api/v1/break-glass/em-{id}/review";
         (await _tenant.As("otto", "auditor").Post(path, new { notes = "fine" })).ShouldBeProblem(403, "self_review");

@@ -26,8 +26,8 @@ public sealed class PeopleTests(ApiFixture fixture)
         var people = (await tenant.Viewer.Get($"/api/v1/executions/{session}/people"))["items"].EnumerateArray()
             .ToDictionary(p => p.GetProperty("name").GetString()!, p => (May: p.GetProperty("may_decide").GetBoolean(), Lacks: p.GetProperty("lacks").ToString()));
         people["ada"].May.ShouldBeTrue();
-        people["olga"].Lacks.ShouldBe("""["to decide: another person than the one who asked"]""");
-        people["vera"].Lacks.ShouldContain("the role approver");
+        people["olga"].Lacks.ShouldBe("""["to decide: a different person (requesters cannot approve their own runs)"]""");
+        people["vera"].Lacks.ShouldContain("the approver role");
     }
 
     [Fact]

@@ -51,7 +51,7 @@ public sealed class UsedRunbookTests(ApiFixture fixture)
         refused.ShouldBeProblem(400, "validation_failed");
         var problem = refused["problems"][0];
         (problem.GetProperty("line").GetInt32(), problem.GetProperty("path").GetString()).ShouldBe((4, "steps[0].use"));
-        problem.GetProperty("message").GetString()!.ShouldContain("rb-restart was retired by ada");
+        problem.GetProperty("message").GetString()!.ShouldContain("rb-restart was archived by ada");
         removed["used_by"].GetRawText().ShouldBe("""["runbook rb-deploy"]""");
         (await tenant.Viewer.Get($"{Path}/rb-deploy"))["uses"][0].GetProperty("newest_version").ValueKind.ShouldBe(System.Text.Json.JsonValueKind.Null);
         await tenant.Start("rb-deploy");

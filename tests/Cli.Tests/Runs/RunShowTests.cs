@@ -18,7 +18,7 @@ public sealed class RunShowTests
     {
         var said = await Show("""{"session_id":7,"state":"completed","break_glass":"em-7","steps":[],"approvals":[]}""");
 
-        said.ShouldContain("nobody was asked: emergency change em-7");
+        said.ShouldContain("approval bypassed: emergency change em-7");
         said.ShouldNotContain("break-glass");
     }
 

@@ -11,12 +11,13 @@ internal sealed class AccountRequestRoute(IAccountRequests requests)
 {
     /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) => routes.Get("/api/v1/account-requests", List, new RouteDoc(
-        "What service accounts and AI agents asked for, newest first; a page may hold few requests, or none, while older ones follow")
+        "List requests made by service accounts and AI agents, newest first. A page can be short or empty even when more pages follow")
     {
         Answer = typeof(Page<AccountCall>),
         Query =
         [
-            new("account", "Only of this account"), new("outcome", "ok, or refused for every other outcome", Schema: Field.OneOf("ok, refused")), .. Field.Page,
+            new("account", "Filter by account name"), new("outcome",
+                "Filter by outcome: 'ok', or 'refused' for all other outcomes", Schema: Field.OneOf("ok, refused")), .. Field.Page,
         ],
     }).WithMetadata(Access.Requests);
 

@@ -29,18 +29,19 @@ internal sealed class AccountRoutes(
     public void Map(IEndpointRouteBuilder routes)
     {
         routes
-            .Get("/api/v1/me", Me, new RouteDoc("Who asks; of a service account also what it may do") { Answer = typeof(MeAnswer) })
+            .Get("/api/v1/me", Me, new RouteDoc("Get the current caller, including a service account's permissions") { Answer = typeof(MeAnswer) })
             .WithMetadata(Access.Read);
         tokens.Map(routes);
         var group = routes.MapGroup("/api/v1/accounts").WithMetadata(Access.Read);
         group.GuardVersions(async context => (await Find(context))?.Version);
-        group.Get("", List, new RouteDoc("The tenant's service accounts, by name") { Answer = typeof(Page<ServiceAccount>), Query = Field.Page });
-        group.Get("/{id}", Show, new RouteDoc("A service account with its tokens, whose texts are never shown") { Answer = typeof(ServiceAccount) });
+        group.Get("", List, new RouteDoc("List service accounts, sorted by name") { Answer = typeof(Page<ServiceAccount>), Query = Field.Page });
+        group.Get("/{id}", Show, new RouteDoc(
+            "Get a service account and its tokens. Token values are never returned") { Answer = typeof(ServiceAccount) });
         group
             .Put(
                 "/{id}",
                 Put,
-                new RouteDoc("Add or replace a service account; its tokens stay")
+                new RouteDoc("Create or replace a service account. Existing tokens remain valid")
                 {
                     Answer = typeof(ServiceAccount),
                     Body = new("AccountRequest", body => AccountBody.Read("", body, Actor.System(new("")), clock.Time.GetUtcNow())),
@@ -50,16 +51,16 @@ internal sealed class AccountRoutes(
             )
             .WithMetadata(Access.Admin);
         group
-            .Delete("/{id}", Remove, new RouteDoc("Remove a service account with its tokens") { Answer = typeof(ServiceAccount) })
+            .Delete("/{id}", Remove, new RouteDoc("Delete a service account and its tokens") { Answer = typeof(ServiceAccount) })
             .WithMetadata(Access.Admin);
         group
-            .Post("/{id}/enable", Enable, new RouteDoc("Accept the account's tokens again") { Answer = typeof(ServiceAccount) })
+            .Post("/{id}/enable", Enable, new RouteDoc("Enable a service account") { Answer = typeof(ServiceAccount) })
             .WithMetadata(Access.Admin);
         group
             .Post(
                 "/{id}/disable",
                 Disable,
-                new RouteDoc("Refuse the account's tokens until it is enabled; its runs go on")
+                new RouteDoc("Disable a service account. Its tokens are rejected until it is enabled again, but its active runs continue")
                 {
                     Answer = typeof(ServiceAccount),
                     Body = Reason,
@@ -67,14 +68,14 @@ internal sealed class AccountRoutes(
                 }
             )
             .WithMetadata(Access.Admin);
-        group.Get("/agents", Agents, new RouteDoc("Whether all AI agents are stopped, and why") { Answer = typeof(AgentStopAnswer) });
-        group.Post("/agents/stop", Stop, new RouteDoc("Refuse all requests of the tenant's AI agents; their runs go on")
+        group.Get("/agents", Agents, new RouteDoc("Check whether AI agents are stopped, and why") { Answer = typeof(AgentStopAnswer) });
+        group.Post("/agents/stop", Stop, new RouteDoc("Block all requests from the tenant's AI agents. Their active runs continue")
         {
             Answer = typeof(AgentStopAnswer),
             Body = Reason,
             BodyExample = """{"reason":"agents restart the same service again and again"}""",
         }).WithMetadata(Access.Admin);
-        group.Post("/agents/resume", Resume, new RouteDoc("Let the tenant's AI agents ask again") { Answer = typeof(AgentStopAnswer) })
+        group.Post("/agents/resume", Resume, new RouteDoc("Allow requests from the tenant's AI agents again") { Answer = typeof(AgentStopAnswer) })
             .WithMetadata(Access.Admin);
     }
 
@@ -148,5 +149,5 @@ internal sealed class AccountRoutes(
         return await body.IsGood(context) ? reason : null;
     }
 
-    private static string? ReasonIn(JsonBody body) => body.MaskedText("reason", "Why", AccountRules.MaxText, required: true);
+    private static string? ReasonIn(JsonBody body) => body.MaskedText("reason", "The reason", AccountRules.MaxText, required: true);
 }

@@ -23,7 +23,7 @@ internal sealed class AccountTokenRoutes(AccountEditor editor, WallClock clock)
         group.Post(
             "",
             Create,
-            new RouteDoc("Make a token of a service account; its text is shown this once")
+            new RouteDoc("Create a service account token. The token value is returned only once")
             {
                 Status = 201,
                 Answer = typeof(NewTokenAnswer),
@@ -35,7 +35,7 @@ internal sealed class AccountTokenRoutes(AccountEditor editor, WallClock clock)
         group.Post(
             "/{token}/rotate",
             Rotate,
-            new RouteDoc("Make the successor of a token, which itself ends soon")
+            new RouteDoc("Rotate a token. The old token expires after a grace period")
             {
                 Status = 201,
                 Answer = typeof(NewTokenAnswer),
@@ -44,7 +44,7 @@ internal sealed class AccountTokenRoutes(AccountEditor editor, WallClock clock)
                 Codes = ["too_many_tokens", "token_ended"],
             }
         );
-        group.Delete("/{token}", Revoke, new RouteDoc("Revoke a token; runs that it started go on") { Answer = typeof(ServiceAccount) });
+        group.Delete("/{token}", Revoke, new RouteDoc("Revoke a token. Runs that it started continue") { Answer = typeof(ServiceAccount) });
     }
 
     private async Task Create(HttpContext context)
@@ -72,7 +72,7 @@ internal sealed class AccountTokenRoutes(AccountEditor editor, WallClock clock)
     private (DateTimeOffset End, TimeSpan Overlap) Successor(JsonBody body) => (
         AccountBody.TokenEnd(body, clock.Time.GetUtcNow()),
         TimeSpan.FromMinutes(
-            body.Integer("overlap_minutes", "For how long the old token is still accepted; 60 when absent", 0, LongestOverlap) ?? DefaultOverlap));
+            body.Integer("overlap_minutes", "How long the old token remains valid, in minutes (default: 60)", 0, LongestOverlap) ?? DefaultOverlap));
 
     private async Task Revoke(HttpContext context) =>
         await Named.Write(

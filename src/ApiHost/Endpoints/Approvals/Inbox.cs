@@ -19,15 +19,16 @@ internal sealed class Inbox(IApprovalReader reader, ISubjectDirectory directory,
 
     /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) =>
-        routes.MapGroup("/api/v1/approvals").WithMetadata(Access.Read).Get("", List, new RouteDoc("The inbox, by time left")
+        routes.MapGroup("/api/v1/approvals").WithMetadata(Access.Read).Get("", List, new RouteDoc("List approvals, sorted by time remaining")
         {
             Answer = typeof(Page<ApprovalItem>),
             Query =
             [
-                new("state", "Which ones; open when absent", Schema: Field.OneOf("open, decided, all")),
-                new("session_id", "Only those of this session", Schema: Field.Integer),
-                new("steps", "false leaves out steps, commands and findings", Schema: Field.Boolean),
-                new("all_hosts", $"false names at most {MostHosts} hosts of a step, and says in host_count how many it has", Schema: Field.Boolean),
+                new("state", "Filter by state (default: open)", Schema: Field.OneOf("open, decided, all")),
+                new("session_id", "Filter by run ID", Schema: Field.Integer),
+                new("steps", "Set to false to omit steps, commands and findings", Schema: Field.Boolean),
+                new("all_hosts",
+                    $"Set to false to list at most {MostHosts} hosts per step. The total is returned in host_count", Schema: Field.Boolean),
                 .. Field.Page,
             ],
         });

@@ -20,7 +20,7 @@ internal sealed record AssuranceAsk(PublicFields Fields, Actor Actor, string Id,
 
     /// <summary>Who asks, with the name that documents are signed by.</summary>
     public AssuranceRequest Request() =>
-        new(Actor, Fields.Label("generated_by", "By whose name documents are signed; console when absent", "console"), TraceId);
+        new(Actor, Fields.Label("generated_by", "The name recorded as the document's author (default: console)", "console"), TraceId);
 }
 
 /// <summary>Reads all fields of a request; what it answers acts.</summary>
@@ -79,7 +79,7 @@ internal sealed class AssuranceEdge(IdempotentRequests requests)
             if (json is not null)
                 await Http.Answer.Bytes(context, StatusCodes.Status200OK, "application/json", Encoding.UTF8.GetBytes(Shown(context, json)));
             else
-                await Detail(context, StatusCodes.Status404NotFound, "not_found", "There is no such thing.");
+                await Detail(context, StatusCodes.Status404NotFound, "not_found", "The resource was not found.");
         }
         catch (ContractViolationException e)
         {

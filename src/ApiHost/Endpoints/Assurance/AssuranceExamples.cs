@@ -52,7 +52,7 @@ internal static class AssuranceExamples
 
     /// <summary>The retry worker's health.</summary>
     public const string Health =
-        """{"health_id":"gordackhealth-0011223344556677","alert_level":"critical","missed_run_count":1,"alerts":[{"severity":"critical","category":"missed_worker_run","message":"No run within the time in which one was expected."}]}""";
+        """{"health_id":"gordackhealth-0011223344556677","alert_level":"critical","missed_run_count":1,"alerts":[{"severity":"critical","category":"missed_worker_run","message":"The worker did not run within the expected interval."}]}""";
 
     /// <summary>An alert that was delivered.</summary>
     public const string Alerted =

@@ -11,9 +11,10 @@ internal static class AssuranceFields
     /// <param name="name">The field that names providers: one, several with commas, or all.</param>
     public static DeliveryOrder Order(PublicFields fields, string name = "provider") => new(
         Providers(fields, name),
-        fields.Integer("retries", "Further attempts after the first; 2 when absent", 2, 0, 10),
+        fields.Integer("retries", "Number of retries after the first attempt (default: 2)", 2, 0, 10),
         TimeSpan.FromSeconds(fields.Number(
-            "timeout_seconds", "Bound of one attempt; 10 when absent. All attempts together take 20 seconds at most", 10, 0.01, 60)));
+            "timeout_seconds",
+                "Timeout for each attempt, in seconds (default: 10). The total for all attempts is limited to 20 seconds", 10, 0.01, 60)));
 
     /// <summary>Reads an acknowledgement.</summary>
     /// <param name="about">What it is about; null to read <c>schedule_id</c>.</param>
@@ -28,40 +29,40 @@ internal static class AssuranceFields
     ) =>
         new(
             id,
-            about ?? fields.Label("schedule_id", "Which schedule"),
-            fields.OneOf("provider", "The provider", null, AssuranceNames.Providers.AsSpan()),
-            (shared ?? fields).Label("acknowledged_by", "A name or a role; the document names who is signed in"),
+            about ?? fields.Label("schedule_id", "The drill schedule ID"),
+            fields.OneOf("provider", "The notification provider", null, AssuranceNames.Providers.AsSpan()),
+            (shared ?? fields).Label("acknowledged_by", "A name or role. The document records the signed-in user"),
             State(fields, shared is null ? absent : State(shared, absent, states), states),
             Reference(fields) ?? (shared is null ? null : Reference(shared)) ?? "",
             shared is null || Notes(fields).Length > 0 ? Notes(fields) : Notes(shared),
-            fields.LabelOrNull("plan_id", "The plan that told") ?? "",
-            fields.LabelOrNull("delivery_id", "Only the decision about this delivery"),
-            fields.LabelOrNull("audit_id", "Only decisions about this package")
+            fields.LabelOrNull("plan_id", "The ID of the plan that sent the notification") ?? "",
+            fields.LabelOrNull("delivery_id", "Limit the plan to the decision for this delivery"),
+            fields.LabelOrNull("audit_id", "Limit the plan to decisions for this audit package")
         );
 
     /// <summary>Reads when failed deliveries are tried again.</summary>
     public static RetryPolicy Policy(PublicFields fields)
     {
-        var policy = fields.Object("retry_policy", "When failed deliveries are tried again");
+        var policy = fields.Object("retry_policy", "The retry policy for failed deliveries");
         return new(
-            policy.Integer("max_retry_attempts", "3 when absent", 3, 1, 100),
-            policy.Integer("retry_delay_minutes", "15 when absent", 15, 0, 10_080),
-            policy.Number("backoff_multiplier", "2 when absent", 2, 1, 10)
+            policy.Integer("max_retry_attempts", "Maximum number of retry attempts (default: 3)", 3, 1, 100),
+            policy.Integer("retry_delay_minutes", "Delay before a retry, in minutes (default: 15)", 15, 0, 10_080),
+            policy.Number("backoff_multiplier", "Multiplier applied to the delay after each failure (default: 2)", 2, 1, 10)
         );
     }
 
     /// <summary>Reads which routes an audit package holds.</summary>
     public static AuditFilter Filter(PublicFields fields) =>
         new(
-            fields.LabelOrNull("schedule_id", "Only routes of this schedule"),
-            fields.OneOfOrNull("provider", "Only routes to this provider", AssuranceNames.Providers.AsSpan()),
-            fields.LabelOrNull("owner", "Only routes of this owner")
+            fields.LabelOrNull("schedule_id", "Include only routes for this schedule"),
+            fields.OneOfOrNull("provider", "Include only routes to this provider", AssuranceNames.Providers.AsSpan()),
+            fields.LabelOrNull("owner", "Include only routes for this owner")
         );
 
     private static string State(PublicFields fields, string absent, ImmutableArray<string> states) =>
-        fields.OneOf("acknowledgement_state", "What is said", absent, states.AsSpan());
+        fields.OneOf("acknowledgement_state", "The acknowledgement state to record", absent, states.AsSpan());
 
-    private static string? Reference(PublicFields fields) => fields.LabelOrNull("external_ref", "A ticket or a message elsewhere");
+    private static string? Reference(PublicFields fields) => fields.LabelOrNull("external_ref", "A reference to an external ticket or message");
 
     private static string Notes(PublicFields fields) => fields.Text("notes", "Notes", MaxNotes);
 
@@ -70,7 +71,7 @@ internal static class AssuranceFields
         ImmutableArray<string> words =
         [
             .. fields
-                .Choice(name, "Whom to tell: one, several with commas, or all; all when absent", "all")
+                .Choice(name, "Providers to notify: a comma-separated list, or 'all' (default: all)", "all")
                 .Split(',', StringSplitOptions.RemoveEmptyEntries)
                 .Select(PublicFields.Word)
                 .Distinct(StringComparer.Ordinal),
@@ -79,6 +80,7 @@ internal static class AssuranceFields
             return [];
         return !words.IsEmpty && words.All(w => AssuranceNames.Providers.Contains(w))
             ? words
-            : throw fields.Wrong(name, "must be all, or some of: " + string.Join(", ", AssuranceNames.Providers.Order(StringComparer.Ordinal)));
+            : throw fields.Wrong(name,
+                "must be 'all' or one or more of: " + string.Join(", ", AssuranceNames.Providers.Order(StringComparer.Ordinal)));
     }
 }

@@ -11,13 +11,13 @@ internal sealed class AuditDeliveryRoutes(IGrainFactory grains, IAssuranceReader
     /// <summary>Where the calls about audit deliveries begin.</summary>
     public const string Base = DrillRoutes.Base + "/acknowledgements/audit-delivery";
 
-    private const string DryText = "Only say what would be done; true when absent, unless execute is true";
+    private const string DryText = "Report the planned actions without performing them (default: true, unless execute is true)";
 
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         edge.Post(routes, DrillRoutes.Base + "/acknowledgements/audit-package", "AuditPackageRequest", Export, new(
-            "Export who was notified and who acknowledged")
+            "Export an audit package of notifications and acknowledgements")
         {
             AnswerExample = AssuranceExamples.Exported,
             Codes = ["not_found"],
@@ -30,20 +30,20 @@ internal sealed class AuditDeliveryRoutes(IGrainFactory grains, IAssuranceReader
             Codes = ["not_found"],
             BodyExample = """{"delivery_provider":"splunk","cadence":"hourly"}""",
         }).WithMetadata(Access.Operator);
-        edge.Post(group, "/retry-plan", "RetryPlanRequest", PlanRetries, new("Decide what becomes of failed deliveries")
+        edge.Post(group, "/retry-plan", "RetryPlanRequest", PlanRetries, new("Create a retry plan for failed deliveries")
         {
             AnswerExample = AssuranceExamples.Planned,
             BodyExample = """{"retry_policy":{"max_retry_attempts":3}}""",
         }).WithMetadata(Access.Operator);
         edge.Post(group, "/retry-plans/{id}/acknowledgements", "RetryAcknowledgementRequest", AcknowledgeRetry, new(
-            "Say what is to become of retries; carries out nothing")
+            "Record a decision about planned retries. No retries are sent")
         {
             AnswerExample = AssuranceExamples.Acknowledged,
             Codes = ["not_found", "retry_plan_outdated"],
             BodyExample = """{"provider":"splunk","acknowledged_by":"release-manager","acknowledgement_state":"accepted"}""",
         }).WithMetadata(Access.Acceptance);
         edge.Post(group, "/worker-run", "RetryWorkerRequest", Run, new(
-            "Run the retry worker: dry unless told otherwise, live only for accepted retries")
+            "Run the retry worker. The default is a dry run, and a live run sends only accepted retries")
         {
             AnswerExample = AssuranceExamples.Ran,
             BodyExample = """{"dry_run":true,"schedule":{"interval_minutes":30}}""",
@@ -51,21 +51,21 @@ internal sealed class AuditDeliveryRoutes(IGrainFactory grains, IAssuranceReader
         group.Get(
             "/worker-runs",
             Runs,
-            new RouteDoc("Runs of the retry worker, newest first")
+            new RouteDoc("List retry worker runs, newest first")
             {
                 AnswerExample = AssuranceExamples.List,
                 PlainErrors = true,
-                Query = [new("dry_run", "Only dry runs, or only others", Schema: Field.Boolean), .. DrillRoutes.Paged],
+                Query = [new("dry_run", "Set to true for dry runs only, or false for live runs only", Schema: Field.Boolean), .. DrillRoutes.Paged],
             }
         );
         group.Get(
             "/worker-dashboard",
             Dashboard,
-            new RouteDoc("Runs of the retry worker in numbers")
+            new RouteDoc("Get statistics for retry worker runs")
             {
                 AnswerExample = AssuranceExamples.WorkerDashboard,
                 PlainErrors = true,
-                Query = [new("dry_run", "Only dry runs, or only others", Schema: Field.Boolean), .. DrillRoutes.Paged],
+                Query = [new("dry_run", "Set to true for dry runs only, or false for live runs only", Schema: Field.Boolean), .. DrillRoutes.Paged],
             }
         );
     }
@@ -83,8 +83,8 @@ internal sealed class AuditDeliveryRoutes(IGrainFactory grains, IAssuranceReader
             ask.NewId("gordackaudit-"),
             AssuranceFields.Filter(ask.Fields),
             AssuranceFields.Order(ask.Fields, "delivery_provider"),
-            ask.Fields.Label("cadence", "on_demand when absent", "on_demand"),
-            ask.Fields.LabelOrNull("schedule_ref", "A reference of the schedule") ?? ""
+            ask.Fields.Label("cadence", "The worker cadence (default: on_demand)", "on_demand"),
+            ask.Fields.LabelOrNull("schedule_ref", "A reference that identifies the schedule") ?? ""
         );
         return () => grains.GetGrain<IAuditDelivery>(AssuranceKey.Of(ask.Actor.Tenant, ask.NewId("gordackdelivery-"))).Deliver(command);
     }
@@ -109,19 +109,19 @@ internal sealed class AuditDeliveryRoutes(IGrainFactory grains, IAssuranceReader
 
     private Func<Task<AssuranceReply>> Run(AssuranceAsk ask)
     {
-        var (fields, schedule) = (ask.Fields, ask.Fields.Object("schedule", "When it runs"));
-        var (dry, execute) = (fields.Flag("dry_run", DryText), fields.Flag("execute", "Carry out accepted retries") ?? false);
+        var (fields, schedule) = (ask.Fields, ask.Fields.Object("schedule", "The worker's schedule"));
+        var (dry, execute) = (fields.Flag("dry_run", DryText), fields.Flag("execute", "Send the accepted retries") ?? false);
         if (dry == true && execute)
             throw new ContractViolationException("dry_run and execute cannot both be true");
-        var interval = schedule.Integer("interval_minutes", "60 when absent", 60, 1, WorkerRules.MostMinutes);
+        var interval = schedule.Integer("interval_minutes", "Interval between runs, in minutes (default: 60)", 60, 1, WorkerRules.MostMinutes);
         var command = new RunAuditWorker(
             ask.Request(),
             dry ?? !execute,
-            fields.Integer("max_retry_deliveries", "5 when absent", 5, 1, 25),
+            fields.Integer("max_retry_deliveries", "Maximum number of retries per run (default: 5)", 5, 1, 25),
             AssuranceFields.Policy(fields),
             interval,
-            schedule.Flag("enabled", "true when absent") ?? true,
-            schedule.LabelOrNull("cadence", "By the interval when absent") ?? $"every_{interval}_minutes",
+            schedule.Flag("enabled", "Whether the schedule is enabled (default: true)") ?? true,
+            schedule.LabelOrNull("cadence", "The schedule's cadence (default: derived from the interval)") ?? $"every_{interval}_minutes",
             AssuranceFields.Order(fields)
         );
         return () => Worker(ask.Actor).Run(command);

@@ -22,22 +22,22 @@ internal sealed class DrillRoutes(IGrainFactory grains, IAssuranceReader reader,
         group.Get(
             "",
             List,
-            new RouteDoc("Evidence of release assurance, newest first")
+            new RouteDoc("List release assurance evidence, newest first")
             {
                 AnswerExample = AssuranceExamples.List,
                 PlainErrors = true,
                 Query =
                 [
-                    new("schedule_id", "About this schedule"),
-                    new("provider", "About this provider"),
-                    new("metadata_kind", "Of this kind"),
-                    new("acknowledgement_state", "With this state"),
-                    new("connector_delivery_source", "Deliveries about this"),
-                    new("delivery_success", "Deliveries that succeeded, or not", Schema: Field.Boolean),
-                    new("alert_level", "At this level"),
-                    new("audit_id", "About this audit package"),
-                    new("delivery_id", "About this audit delivery"),
-                    new("cadence", "Of this cadence"),
+                    new("schedule_id", "Filter by drill schedule"),
+                    new("provider", "Filter by provider"),
+                    new("metadata_kind", "Filter by kind"),
+                    new("acknowledgement_state", "Filter by state"),
+                    new("connector_delivery_source", "Filter deliveries by source"),
+                    new("delivery_success", "Filter deliveries by whether they succeeded", Schema: Field.Boolean),
+                    new("alert_level", "Filter by alert level"),
+                    new("audit_id", "Filter by audit package"),
+                    new("delivery_id", "Filter by audit delivery"),
+                    new("cadence", "Filter by cadence"),
                     .. Paged,
                 ],
             }
@@ -45,12 +45,12 @@ internal sealed class DrillRoutes(IGrainFactory grains, IAssuranceReader reader,
         group.Get(
             "/dashboard",
             Dashboard,
-            new RouteDoc("Release assurance in numbers") { AnswerExample = AssuranceExamples.Dashboard, PlainErrors = true }
+            new RouteDoc("Get release assurance statistics") { AnswerExample = AssuranceExamples.Dashboard, PlainErrors = true }
         );
         group.Get(
             "/schedules/{id}",
             Schedule,
-            new RouteDoc("A drill schedule with its status")
+            new RouteDoc("Get a drill schedule and its status")
             {
                 AnswerExample = AssuranceExamples.Schedule,
                 PlainErrors = true,
@@ -61,7 +61,7 @@ internal sealed class DrillRoutes(IGrainFactory grains, IAssuranceReader reader,
             .Put(
                 "/schedules/{id}",
                 context => edge.Act(context, PutSchedule),
-                new RouteDoc("Store a drill schedule")
+                new RouteDoc("Create or update a drill schedule")
                 {
                     AnswerExample = AssuranceExamples.Schedule,
                     PlainErrors = true,
@@ -70,19 +70,20 @@ internal sealed class DrillRoutes(IGrainFactory grains, IAssuranceReader reader,
                 }
             )
             .WithMetadata(Access.Operator);
-        edge.Post(group, "/deliver", "DrillNotificationRequest", Deliver, new("Notify the routes of a drill schedule")
+        edge.Post(group, "/deliver", "DrillNotificationRequest", Deliver, new("Send notifications for a drill schedule")
         {
             AnswerExample = AssuranceExamples.Notified,
             Codes = ["not_found"],
             BodyExample = """{"schedule_id":"payments","provider":"all","retries":2}""",
         }).WithMetadata(Access.Operator);
-        edge.Post(group, "/{id}/acknowledgements", "AcknowledgementRequest", Acknowledge, new("Acknowledge a schedule's notification")
+        edge.Post(group, "/{id}/acknowledgements", "AcknowledgementRequest", Acknowledge, new("Acknowledge a drill notification")
         {
             AnswerExample = AssuranceExamples.Acknowledged,
             Codes = ["not_found"],
             BodyExample = """{"provider":"slack","acknowledged_by":"release-manager"}""",
         }).WithMetadata(Access.Operator);
-        edge.Post(group, "/acknowledgements/bulk", "AcknowledgementsRequest", AcknowledgeAll, new("Acknowledge several, all or none")
+        edge.Post(group, "/acknowledgements/bulk", "AcknowledgementsRequest", AcknowledgeAll, new(
+            "Acknowledge multiple drill notifications atomically")
         {
             AnswerExample = AssuranceExamples.AllAcknowledged,
             Codes = ["not_found"],
@@ -93,8 +94,8 @@ internal sealed class DrillRoutes(IGrainFactory grains, IAssuranceReader reader,
     /// <summary>The parameters of every list.</summary>
     public static readonly ImmutableArray<Field> Paged =
     [
-        new("limit", "Items on a page, 1 to 500; 50 when absent", Schema: Field.Integer),
-        new("offset", "Items before the page", Schema: Field.Integer),
+        new("limit", "Page size, from 1 to 500 (default: 50)", Schema: Field.Integer),
+        new("offset", "Number of items to skip", Schema: Field.Integer),
     ];
 
     private Task List(HttpContext context) => AssuranceEdge.Read(context, async (query, tenant) =>
@@ -146,19 +147,19 @@ internal sealed class DrillRoutes(IGrainFactory grains, IAssuranceReader reader,
     {
         var (fields, id) = (ask.Fields, ask.Id);
         if (id.Length == 0)
-            throw new ContractViolationException("schedule_id must have 1 to 200 characters, none of them a control character");
+            throw new ContractViolationException("schedule_id must be 1 to 200 characters long and contain no control characters");
         var schedule = new DrillSchedule
         {
             ScheduleId = id,
-            Title = fields.LabelOrNull("title", "For people") ?? id,
-            Owner = fields.Label("owner", "The team that answers for it", "release-governance"),
-            Environment = fields.Label("environment", "What is drilled", "production"),
-            Cadence = fields.OneOf("cadence", "How often", "quarterly", DrillRules.Cadences.AsSpan()),
-            NextDrillAt = fields.Moment("next_drill_at", "When the next drill is due; one cadence after the last when absent"),
-            LastDrillAt = fields.Moment("last_drill_at", "When the last one was"),
-            Providers = Known(fields, "providers", "Whom to notify; all when absent"),
-            MaintenanceWindows = Windows(fields, "maintenance_windows", "When nobody is notified"),
-            OwnerCalendar = Windows(fields, "owner_calendar", "When the owner is away"),
+            Title = fields.LabelOrNull("title", "The display name") ?? id,
+            Owner = fields.Label("owner", "The team responsible for the drill", "release-governance"),
+            Environment = fields.Label("environment", "The environment that the drill covers", "production"),
+            Cadence = fields.OneOf("cadence", "How often the drill is due", "quarterly", DrillRules.Cadences.AsSpan()),
+            NextDrillAt = fields.Moment("next_drill_at", "When the next drill is due (default: one cadence period after the last drill)"),
+            LastDrillAt = fields.Moment("last_drill_at", "When the last drill took place"),
+            Providers = Known(fields, "providers", "Providers to notify (default: all)"),
+            MaintenanceWindows = Windows(fields, "maintenance_windows", "Maintenance windows, during which no notifications are sent"),
+            OwnerCalendar = Windows(fields, "owner_calendar", "Periods when the owner is unavailable"),
         };
         return () => ScheduleOf(ask.Actor, id).Put(ask.Actor, schedule, ask.TraceId);
     }
@@ -166,13 +167,16 @@ internal sealed class DrillRoutes(IGrainFactory grains, IAssuranceReader reader,
     private Func<Task<AssuranceReply>> Deliver(AssuranceAsk ask)
     {
         var fields = ask.Fields;
-        var routes = fields.Object("routing_policy", "Who is notified for whom").Members("owner_routes", "By owner", route => new OwnerRoute(
-            Known(route, "providers", "Whom to notify; all when absent"),
-            route.Integer("acknowledgement_minutes", "How soon they must answer; 60 when absent", AcknowledgementMinutes, 1, 525_600),
-            route.LabelOrNull("escalation_owner", "Who is told when nobody answers")));
-        var isForced = fields.Flag("force", "Also when no drill is due") ?? false;
+        var routes = fields.Object("routing_policy", "Rules for routing notifications").Members("owner_routes",
+            "Notification routes, keyed by owner", route => new OwnerRoute(
+            Known(route, "providers", "Providers to notify (default: all)"),
+            route.Integer("acknowledgement_minutes",
+                "Time allowed for acknowledgement, in minutes (default: 60)", AcknowledgementMinutes, 1, 525_600),
+            route.LabelOrNull("escalation_owner", "The owner to escalate to if no one acknowledges")));
+        var isForced = fields.Flag("force", "Send notifications even if no drill is due") ?? false;
         var command = new NotifyDrill(ask.Request(), ask.NewId("gordn-"), AssuranceFields.Order(fields), isForced, routes);
-        var schedule = fields.LabelOrNull("schedule_id", "Which; the tenant's rollback-drill when absent") ?? DrillRules.DefaultSchedule;
+        var schedule = fields.LabelOrNull("schedule_id",
+            "The drill schedule ID (default: the tenant's rollback-drill schedule)") ?? DrillRules.DefaultSchedule;
         return () => ScheduleOf(ask.Actor, schedule).Notify(command);
     }
 
@@ -191,7 +195,7 @@ internal sealed class DrillRoutes(IGrainFactory grains, IAssuranceReader reader,
     private Func<Task<AssuranceReply>> AcknowledgeAll(AssuranceAsk ask)
     {
         var id = ask.NewId("gordack-");
-        var all = ask.Fields.Objects("routes", "What is acknowledged", (route, index) => AssuranceFields.Acknowledge(
+        var all = ask.Fields.Objects("routes", "The notifications to acknowledge", (route, index) => AssuranceFields.Acknowledge(
             route,
             index == 0 ? id : AssuranceNames.Fingerprint("gordack-", id, $"{index}"),
             null,
@@ -206,16 +210,16 @@ internal sealed class DrillRoutes(IGrainFactory grains, IAssuranceReader reader,
         ImmutableArray<string> providers = [.. fields.Labels(name, meaning).Select(PublicFields.Word).Distinct(StringComparer.Ordinal)];
         return providers.All(p => AssuranceNames.Providers.Contains(p))
             ? providers
-            : throw fields.Wrong(name, "must be some of: " + string.Join(", ", AssuranceNames.Providers.Order(StringComparer.Ordinal)));
+            : throw fields.Wrong(name, "must be one or more of: " + string.Join(", ", AssuranceNames.Providers.Order(StringComparer.Ordinal)));
     }
 
     private static ImmutableArray<TimeWindow> Windows(PublicFields fields, string name, string meaning) =>
         fields.Objects(name, meaning, (window, _) =>
         {
-            var (from, to) = (window.Moment("start", "Its beginning"), window.Moment("end", "Its end"));
+            var (from, to) = (window.Moment("start", "The start time"), window.Moment("end", "The end time"));
             return from is { } start && to is { } end && start < end
                 ? new TimeWindow(start, end)
-                : throw fields.Wrong(name, "must hold {start, end}, the start before the end");
+                : throw fields.Wrong(name, "must contain {start, end} objects with start before end");
         });
 
     private static string? Text(bool? flag) => flag is { } given ? (given ? "true" : "false") : null;

@@ -32,14 +32,15 @@ internal sealed class HandoffRoutes(IGrainFactory grains, IAssuranceReader reade
         group.Get(
             "",
             List,
-            new RouteDoc("Handoffs in force, newest first") { AnswerExample = $$"""{"items":[{{Example}}],"next_cursor":null}""", Query = Field.Page }
+            new RouteDoc(
+                "List active handoffs, newest first") { AnswerExample = $$"""{"items":[{{Example}}],"next_cursor":null}""", Query = Field.Page }
         );
-        group.Get("/{id}", Get, new RouteDoc("A handoff with its checks") { AnswerExample = Example, Codes = ["not_found"] });
+        group.Get("/{id}", Get, new RouteDoc("Get a handoff and its checks") { AnswerExample = Example, Codes = ["not_found"] });
         group
             .Post(
                 "",
                 Accept,
-                new RouteDoc("Accept a handoff: each worker target's check runs on the interval, as a run of runbook rb-check-TARGET")
+                new RouteDoc("Accept a handoff. Each worker target's check then runs at the given interval, using the runbook rb-check-TARGET")
                 {
                     Status = 201,
                     AnswerExample = Example,
@@ -55,7 +56,7 @@ internal sealed class HandoffRoutes(IGrainFactory grains, IAssuranceReader reade
             )
             .WithMetadata(Access.Acceptance);
         group
-            .Delete("/{id}", End, new RouteDoc("End a handoff: no check runs any more") { AnswerExample = Example, Codes = ["not_found"] })
+            .Delete("/{id}", End, new RouteDoc("End a handoff and stop its checks") { AnswerExample = Example, Codes = ["not_found"] })
             .WithMetadata(Access.Operator);
     }
 
@@ -72,7 +73,7 @@ internal sealed class HandoffRoutes(IGrainFactory grains, IAssuranceReader reade
         }
         catch (BadCursorException)
         {
-            await ProblemAnswer.Invalid(context, "cursor", "is not a cursor of this list");
+            await ProblemAnswer.Invalid(context, "cursor", "is not a valid cursor for this list");
             return;
         }
 
@@ -160,7 +161,8 @@ internal sealed class HandoffRoutes(IGrainFactory grains, IAssuranceReader reade
     }
 
     private static int Minutes(PublicFields fields, int absent) =>
-        fields.Integer("interval_minutes", "How often each check runs; by automation_cadence, or 60, when absent", absent, 1, 10_080);
+        fields.Integer("interval_minutes",
+            "Interval between checks, in minutes (default: derived from automation_cadence, or 60)", absent, 1, 10_080);
 
     private static int Interval(PublicFields fields)
     {
@@ -168,14 +170,15 @@ internal sealed class HandoffRoutes(IGrainFactory grains, IAssuranceReader reade
         if (fields.Has("interval_minutes") || !fields.Has(Cadence)) return 60;
         return Cadences.TryGetValue(PublicFields.Word(fields.Label(Cadence, "")), out var minutes)
             ? minutes
-            : throw fields.Wrong(Cadence, $"must be one of: {string.Join(", ", Cadences.Keys.Order(StringComparer.Ordinal))}; or give interval_minutes");
+            : throw fields.Wrong(Cadence,
+                $"must be one of: {string.Join(", ", Cadences.Keys.Order(StringComparer.Ordinal))} (or set interval_minutes instead)");
     }
 
     private static Task Send(HttpContext context, AssuranceReply reply) => reply switch
     {
         { Refusal: { } refusal } => ProblemAnswer.Write(context, refusal),
         { Json: { } json } => Answer.Bytes(context, StatusCodes.Status200OK, "application/json", Encoding.UTF8.GetBytes(json)),
-        _ => ProblemAnswer.Write(context, "not_found", "There is no such handoff."),
+        _ => ProblemAnswer.Write(context, "not_found", "The handoff was not found."),
     };
 
     private IHandoff Handoff(TenantId tenant, string id) => grains.GetGrain<IHandoff>(AssuranceKey.Of(tenant, id));

@@ -16,12 +16,12 @@ internal static class SaasRoutes
         open.Get(
             "/control-plane/contract",
             context => Answer(context, SaasContract.Description()),
-            new RouteDoc("What the public SaaS contract is") { AnswerExample = AssuranceExamples.Contract }
+            new RouteDoc("Get the public SaaS contract") { AnswerExample = AssuranceExamples.Contract }
         );
         open.Post(
             "/operating-automation",
             context => Pair(context, SaasRequest.Automation, fields => SaasContract.OperatingAutomation(SaasAutomation.Read(fields), NewId())),
-            new RouteDoc("Request and response of operating automation")
+            new RouteDoc("Evaluate an operating automation request")
             {
                 AnswerExample = AssuranceExamples.Pair,
                 PlainErrors = true,
@@ -32,7 +32,7 @@ internal static class SaasRoutes
         open.Post(
             "/operating-automation/worker-handoff",
             context => Pair(context, SaasRequest.Handoff, fields => SaasContract.WorkerHandoff(SaasHandoff.Read(fields), NewId())),
-            new RouteDoc("Request and response of a worker handoff")
+            new RouteDoc("Evaluate a worker handoff request")
             {
                 AnswerExample = AssuranceExamples.Pair,
                 PlainErrors = true,

@@ -10,8 +10,8 @@ namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
 internal sealed class WorkerHealthRoutes(IGrainFactory grains, IAssuranceReader reader, AssuranceEdge edge, TimeProvider time)
 {
     private const int MostMinutes = 525_600;
-    private const string ExpectedText = "A run is expected this often; 30 when absent";
-    private const string StaleText = "A retry plan is old after this; 120 when absent";
+    private const string ExpectedText = "Expected interval between worker runs, in minutes (default: 30)";
+    private const string StaleText = "Age in minutes after which a retry plan is stale (default: 120)";
     private static readonly string[] Kinds =
     [
         AssuranceNames.Metadata(AssuranceNames.HealthAlertPlan),
@@ -31,7 +31,7 @@ internal sealed class WorkerHealthRoutes(IGrainFactory grains, IAssuranceReader 
         group.Get(
             "/worker-health",
             Health,
-            new RouteDoc("How the retry worker is, now")
+            new RouteDoc("Get the current health of the retry worker")
             {
                 AnswerExample = AssuranceExamples.Health,
                 PlainErrors = true,
@@ -41,17 +41,17 @@ internal sealed class WorkerHealthRoutes(IGrainFactory grains, IAssuranceReader 
         group.Get(
             "/worker-health-alerts",
             List,
-            new RouteDoc("Alerts about the worker's health, their deliveries and acknowledgements, newest first")
+            new RouteDoc("List worker health alerts with their deliveries and acknowledgements, newest first")
             {
                 AnswerExample = AssuranceExamples.List,
                 PlainErrors = true,
                 Query =
                 [
-                    new("health_id", "About this health state"),
-                    new("provider", "About this provider"),
-                    new("metadata_kind", "Of this kind"),
-                    new("acknowledgement_state", "With this state"),
-                    new("suppressed", "Plans that suppressed somebody, or the others", Schema: Field.Boolean),
+                    new("health_id", "Filter by health ID"),
+                    new("provider", "Filter by provider"),
+                    new("metadata_kind", "Filter by kind"),
+                    new("acknowledgement_state", "Filter by state"),
+                    new("suppressed", "Filter plans by whether they suppressed a notification", Schema: Field.Boolean),
                     .. DrillRoutes.Paged,
                 ],
             }
@@ -59,16 +59,16 @@ internal sealed class WorkerHealthRoutes(IGrainFactory grains, IAssuranceReader 
         group.Get(
             "/worker-health-alert-dashboard",
             Dashboard,
-            new RouteDoc("Alerts about the worker's health in numbers") { AnswerExample = AssuranceExamples.Dashboard, PlainErrors = true }
+            new RouteDoc("Get statistics for worker health alerts") { AnswerExample = AssuranceExamples.Dashboard, PlainErrors = true }
         );
         edge.Post(group, "/worker-health-alerts/deliver", "HealthAlertRequest", Deliver, new(
-            "Tell connectors of the worker's health, unless it is healthy or they know")
+            "Send a worker health alert to connectors. Nothing is sent if the worker is healthy or the alert is a duplicate")
         {
             AnswerExample = AssuranceExamples.Alerted,
             BodyExample = """{"provider":"all","suppression_window_minutes":60}""",
         }).WithMetadata(Access.Operator);
         edge.Post(group, "/worker-health-alerts/{id}/acknowledgements", "HealthAcknowledgementRequest", Acknowledge, new(
-            "Acknowledge an alert about the worker's health")
+            "Acknowledge a worker health alert")
         {
             AnswerExample = AssuranceExamples.Acknowledged,
             Codes = ["not_found"],
@@ -140,9 +140,9 @@ internal sealed class WorkerHealthRoutes(IGrainFactory grains, IAssuranceReader 
                 fields.Integer("expected_interval_minutes", ExpectedText, 30, 1, MostMinutes),
                 fields.Integer("stale_metadata_minutes", StaleText, 120, 1, MostMinutes)),
             fields.Integer(
-                "suppression_window_minutes", "Who was told of the same within this is not told again; 60 when absent", 60, 1, MostMinutes),
-            fields.Flag("force", "Tell them all the same") ?? false,
-            fields.Integer("max_alerts", "Alerts that are named; 20 when absent", 20, 1, 100)
+                "suppression_window_minutes", "Period in minutes during which duplicate alerts are suppressed (default: 60)", 60, 1, MostMinutes),
+            fields.Flag("force", "Send the alert even if it would be suppressed") ?? false,
+            fields.Integer("max_alerts", "Maximum number of alerts to include (default: 20)", 20, 1, 100)
         );
         return () => Worker(ask.Actor.Tenant).DeliverHealthAlert(command);
     }

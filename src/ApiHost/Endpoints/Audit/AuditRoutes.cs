@@ -10,13 +10,13 @@ internal sealed class AuditRoutes(IAuditSearch log)
 {
     private static readonly ImmutableArray<Field> Filters =
     [
-        new("text", "Text in any field, in any case"),
-        new("actor", "Who did it; a * at the end stands for any ending, here and in the next two"),
-        new("action", "What was done, such as session.create or session.*"),
-        new("object", "What it was done to, such as session:12"),
-        new("outcome", "ok, or refused for every other outcome", Schema: Field.OneOf("ok, refused")),
-        new("since", "Not earlier than this"),
-        new("until", "Earlier than this"),
+        new("text", "Search all fields for this text (case-insensitive)"),
+        new("actor", "Filter by actor. The actor, action and target filters accept a trailing * as a wildcard"),
+        new("action", "Filter by action, such as session.create or session.*"),
+        new("object", "Filter by the object of the action, such as session:12"),
+        new("outcome", "Filter by outcome: 'ok', or 'refused' for all other outcomes", Schema: Field.OneOf("ok, refused")),
+        new("since", "Include only entries at or after this time"),
+        new("until", "Include only entries before this time"),
     ];
 
     /// <summary>Maps the routes.</summary>
@@ -26,7 +26,7 @@ internal sealed class AuditRoutes(IAuditSearch log)
         group.Get(
             "",
             List,
-            new RouteDoc("Who did what, newest first; a page may hold few entries, or none, while older ones follow")
+            new RouteDoc("List audit log entries, newest first. A page can be short or empty even when more pages follow")
             {
                 Answer = typeof(Page<AuditEntry>),
                 Query = [.. Filters, .. Field.Page],
@@ -35,7 +35,7 @@ internal sealed class AuditRoutes(IAuditSearch log)
         group.Get(
             "/csv",
             Table,
-            new RouteDoc($"The same entries as a table, at most {AuditTable.MostRows:N0}") { AnswerType = "text/csv", Query = Filters }
+            new RouteDoc($"Export up to {AuditTable.MostRows:N0} audit log entries as CSV") { AnswerType = "text/csv", Query = Filters }
         );
     }
 

@@ -27,7 +27,8 @@ internal static class AuditTable
                 foreach (var e in page.Items)
                     Csv.Row(text, WireTime.Text(e.At), e.Actor, e.Action, e.Object, e.Outcome, e.Detail, e.Ip, e.TraceId, e.Tenant.Value);
                 (rows, cursor) = (rows + page.Items.Length, page.NextCursor);
-                if (rows >= MostRows && cursor is not null) Csv.Row(text, "", "", "", "", "", "There are more entries: choose a shorter time");
+                if (rows >= MostRows && cursor is not null) Csv.Row(text, "", "", "", "", "",
+                    "Export truncated: choose a shorter time range to get all entries");
                 if (!context.Response.HasStarted) Begin(context.Response);
                 await context.Response.WriteAsync(text.ToString(), context.RequestAborted);
                 text.Clear();

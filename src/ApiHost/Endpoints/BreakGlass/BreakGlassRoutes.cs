@@ -22,13 +22,13 @@ internal sealed class BreakGlassRoutes(
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/break-glass").WithMetadata(Access.Read);
-        group.Get("", List, new RouteDoc("Break-glasses, newest first") { Answer = typeof(Page<BreakGlassItem>), Query = Field.Page });
-        group.Get("/{id}", Get, new RouteDoc("A break-glass") { Answer = typeof(BreakGlassItem) });
+        group.Get("", List, new RouteDoc("List break-glass requests, newest first") { Answer = typeof(Page<BreakGlassItem>), Query = Field.Page });
+        group.Get("/{id}", Get, new RouteDoc("Get a break-glass request") { Answer = typeof(BreakGlassItem) });
         group
             .Post(
                 "",
                 Ask,
-                new RouteDoc("Ask to break the glass for a ticket; another admin has to confirm")
+                new RouteDoc("Request break-glass access for a ticket. Another admin must confirm the request")
                 {
                     Status = 201,
                     Answer = typeof(BreakGlassItem),
@@ -44,7 +44,7 @@ internal sealed class BreakGlassRoutes(
             .Post(
                 "/{id}/confirm",
                 Confirm,
-                new RouteDoc("Confirm another admin's request: it is in force")
+                new RouteDoc("Confirm and activate another admin's break-glass request")
                 {
                     Answer = typeof(BreakGlassItem),
                     AnswerExample = Example,
@@ -59,7 +59,7 @@ internal sealed class BreakGlassRoutes(
             .Post(
                 "/{id}/review",
                 Review,
-                new RouteDoc("Close it; one that is still in force ends")
+                new RouteDoc("Review and close a break-glass request. This ends the access if it is still active")
                 {
                     Answer = typeof(BreakGlassItem),
                     AnswerExample = Example,
@@ -90,7 +90,7 @@ internal sealed class BreakGlassRoutes(
         if (await reader.Find(Caller.Of(context).Actor.Tenant, Id(context), context.RequestAborted) is { } item)
             await Answer.Json(context, StatusCodes.Status200OK, await scope.RestrictAsync(context, item.At(time.GetUtcNow())));
         else
-            await ProblemAnswer.Write(context, "not_found", "There is no such break-glass.");
+            await ProblemAnswer.Write(context, "not_found", "The break-glass request was not found.");
     }
 
     private async Task Ask(HttpContext context)
@@ -104,11 +104,11 @@ internal sealed class BreakGlassRoutes(
     }
 
     private static (string Ticket, string Reason, int Hours) Asked(JsonBody body) => (
-        body.Name("ticket_id", "For which ticket", 200, required: true) ?? "",
-        body.MaskedText("reason", "Why", MaxReason, required: true) ?? "",
-        body.Integer("hours", "How long; 1 when absent", 1, 4) ?? 1);
+        body.Name("ticket_id", "The ticket ID", 200, required: true) ?? "",
+        body.MaskedText("reason", "The reason", MaxReason, required: true) ?? "",
+        body.Integer("hours", "Duration in hours (default: 1)", 1, 4) ?? 1);
 
-    private static string Notes(JsonBody body) => body.MaskedText("notes", "What it was used for", MaxReason, required: true) ?? "";
+    private static string Notes(JsonBody body) => body.MaskedText("notes", "What the access was used for", MaxReason, required: true) ?? "";
 
     private async Task Confirm(HttpContext context)
     {

@@ -115,7 +115,7 @@ internal sealed partial class ChangeReaders : BackgroundService
         }
     }
 
-    [LoggerMessage(5204, LogLevel.Warning, "Tenant {TenantId}: what readers were told could not be compared with the database: {Reason}")]
+    [LoggerMessage(5204, LogLevel.Warning, "Tenant {TenantId}: failed to reconcile the change stream with the database: {Reason}")]
     private partial void CompareFailed(string tenantId, string reason);
 
     /// <summary>A reader's place.</summary>

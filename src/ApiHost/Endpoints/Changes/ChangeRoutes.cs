@@ -24,10 +24,11 @@ internal sealed class ChangeRoutes(
     public void Map(IEndpointRouteBuilder routes) => routes.MapGroup("/api/v1/events").WithMetadata(Access.Read).Get(
         "",
         Stream,
-        new RouteDoc("What changed in the tenant, as server-sent events: a reader asks for these things again, and for nothing else")
+        new RouteDoc("Stream the tenant's changes as server-sent events. Each event identifies the objects that a client needs to reload")
         {
             AnswerType = MediaType,
-            Query = [new("last_event_id", "Begin after this event; for clients that cannot send the header Last-Event-ID", Schema: Field.Integer)],
+            Query = [new("last_event_id",
+                "Resume after this event ID, for clients that cannot send the Last-Event-ID header", Schema: Field.Integer)],
         });
 
     private async Task Stream(HttpContext context)
@@ -38,14 +39,14 @@ internal sealed class ChangeRoutes(
         var caller = Caller.Of(context);
         if (!SocketToken.TryResume(context.Request, out var since) || since > time.GetUtcNow().AddMinutes(1).ToUnixTimeMilliseconds())
         {
-            await ProblemAnswer.Invalid(context, "last_event_id", "must be the id of an event of this stream");
+            await ProblemAnswer.Invalid(context, "last_event_id", "must be the ID of an event from this stream");
             return;
         }
 
         var subject = (caller.Actor.Tenant, caller.Actor.Subject);
         if (!Enter(subject))
         {
-            await ProblemAnswer.Write(context, "rate_limited", $"This subject has {MostOfSubject} event streams open here, and no more are possible.");
+            await ProblemAnswer.Write(context, "rate_limited", $"You have reached the limit of {MostOfSubject} open event streams on this server.");
             return;
         }
 

@@ -63,6 +63,6 @@ internal sealed partial class ChangeSubscriptions(
         }
     }
 
-    [LoggerMessage(5205, LogLevel.Warning, "Changes cannot be followed for now and are read from the database: {Reason}")]
+    [LoggerMessage(5205, LogLevel.Warning, "Live change notifications are unavailable; polling the database instead: {Reason}")]
     private static partial void LogObserveFailed(ILogger log, string reason);
 }

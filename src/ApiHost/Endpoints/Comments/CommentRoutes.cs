@@ -42,7 +42,7 @@ internal sealed class CommentRoutes(
     private void Map(IEndpointRouteBuilder routes, Kind kind)
     {
         var group = routes.MapGroup(kind.Path).WithMetadata(Access.Read);
-        group.Get("", context => List(context, kind), new RouteDoc($"Comments on {kind.Word}, oldest first")
+        group.Get("", context => List(context, kind), new RouteDoc($"List comments on {kind.Word}, oldest first")
         {
             Answer = typeof(Page<RunComment>),
             Query = [.. Field.Page],
@@ -59,7 +59,8 @@ internal sealed class CommentRoutes(
             })
             .WithMetadata(Access.Comment);
         group
-            .Delete("/{comment}", context => Withdraw(context, kind), new RouteDoc("Withdraw one's own comment: its text is removed, the fact stays")
+            .Delete("/{comment}", context => Withdraw(context, kind), new RouteDoc(
+                "Withdraw your own comment. The text is removed, but a record of the comment remains")
             {
                 Answer = typeof(RunComment),
                 Codes = ["not_author"],
@@ -94,7 +95,7 @@ internal sealed class CommentRoutes(
     }
 
     private static string Said(JsonBody body) =>
-        body.MaskedText("text", "Secrets that the redaction rules know are masked", RunComment.MaxText, required: true) ?? "";
+        body.MaskedText("text", "The comment text. Secrets that match a redaction rule are masked", RunComment.MaxText, required: true) ?? "";
 
     private async Task Withdraw(HttpContext context, Kind kind)
     {

@@ -31,17 +31,18 @@ internal sealed class CredentialRoutes(
     {
         var group = routes.MapGroup("/api/v1/credentials").WithMetadata(Access.Credentials);
         group.GuardVersions(async context => (await Stored(context)).Select(c => (long?)c.Version).Max());
-        group.Get("", List, new RouteDoc("The tenant's credentials: a row for each environment, without values") { Answer = typeof(Page<Credential>), Query = Field.Page });
+        group.Get("", List, new RouteDoc(
+            "List credentials without their values, one row per environment") { Answer = typeof(Page<Credential>), Query = Field.Page });
         group.Get(
             "/leases",
             Leases,
-            new RouteDoc("The ledger: who held which credential when, newest first")
+            new RouteDoc("List credential leases, newest first")
             {
                 Answer = typeof(Page<CredentialLease>),
                 Query =
                 [
-                    new("session_id", "Of one session", Schema: Field.Integer),
-                    new("gaps", "true: only leases whose end is not proven", Schema: Field.Boolean),
+                    new("session_id", "Filter by run ID", Schema: Field.Integer),
+                    new("gaps", "Set to true to list only leases whose revocation is unconfirmed", Schema: Field.Boolean),
                     .. Field.Page,
                 ],
             }
@@ -50,18 +51,19 @@ internal sealed class CredentialRoutes(
             .Put(
                 "/{id}",
                 Put,
-                new RouteDoc("Store a credential: the body is its value, or the query says where Vault has it")
+                new RouteDoc("Save a credential. Send the value as the body, or give its Vault location in the query")
                 {
                     Answer = typeof(Credential),
                     BodyTypes = ["application/octet-stream"],
                     Query =
                     [
-                        new("scope", "The environment that the value is for; others keep theirs", true, Field.OneOf(WireNames<TargetEnvironment>.All)),
+                        new("scope", "The environment that the value applies to. Values for other environments are unchanged",
+                            true, Field.OneOf(WireNames<TargetEnvironment>.All)),
                         new("capability", "A capability that the worker must have"),
-                        new("source", "Where the value is; local when absent", false, Field.OneOf(WireNames<CredentialSource>.All)),
-                        new("vault_mount", "Vault: the engine's mount, e.g. secret, database"),
-                        new("vault_path", "Vault: path below the mount, or the database role"),
-                        new("vault_field", "Vault KV: the field of the secret"),
+                        new("source", "Where the value is stored (default: local)", false, Field.OneOf(WireNames<CredentialSource>.All)),
+                        new("vault_mount", "Vault: mount path of the secrets engine, such as secret or database"),
+                        new("vault_path", "Vault: secret path within the mount, or the database role"),
+                        new("vault_field", "Vault KV: the field to read from the secret"),
                     ],
                     Codes = ["insecure_transport", "version_conflict", "credential_store"],
                 }
@@ -71,10 +73,10 @@ internal sealed class CredentialRoutes(
             .Delete(
                 "/{id}",
                 Remove,
-                new RouteDoc("Remove a credential and its values")
+                new RouteDoc("Delete a credential and its values")
                 {
                     Answer = typeof(Credential),
-                    Query = [new("scope", "Only the value for this environment", false, Field.OneOf(WireNames<TargetEnvironment>.All))],
+                    Query = [new("scope", "Delete only the value for this environment", false, Field.OneOf(WireNames<TargetEnvironment>.All))],
                     Codes = ["version_conflict"],
                 }
             )
@@ -112,7 +114,7 @@ internal sealed class CredentialRoutes(
             if (asked.Source == CredentialSource.Local && (value = await SecretBody.Read(context)) is null) return;
             if (asked.Source != CredentialSource.Local && context.Request.ContentLength is > 0)
             {
-                await ProblemAnswer.Invalid(context, "value", "is not taken for a credential whose value is in Vault");
+                await ProblemAnswer.Invalid(context, "value", "must be empty for a credential that is stored in Vault");
                 return;
             }
 
@@ -148,7 +150,7 @@ internal sealed class CredentialRoutes(
     internal static async ValueTask<bool> IsPrivate(HttpContext context)
     {
         if (context.Request.IsHttps || context.Connection.RemoteIpAddress is not { } peer || IPAddress.IsLoopback(peer)) return true;
-        await ProblemAnswer.Write(context, "insecure_transport", "A credential is taken over TLS or from this machine only.");
+        await ProblemAnswer.Write(context, "insecure_transport", "Credentials can be sent only over TLS or from the server's own machine.");
         return false;
     }
 
@@ -157,7 +159,9 @@ internal sealed class CredentialRoutes(
         var query = new Query(context);
         var id = Named.NameOf(context);
         if (!Credential.IsId(id))
-            query.Fail<string>("id", $"must be a letter or digit, then letters, digits, dot, dash or underscore, at most {Credential.MaxId}");
+            query.Fail<string>("id",
+                "must start with a letter or digit and contain only letters, digits, dots, "
+                    + $"dashes and underscores (at most {Credential.MaxId} characters)");
         var scope = query.OneOf<TargetEnvironment>("scope");
         if (scope is null && context.Request.Query["scope"].Count == 0)
             query.Fail<string>("scope", "is required: " + WireNames<TargetEnvironment>.All);
@@ -179,20 +183,21 @@ internal sealed class CredentialRoutes(
     }
 
     private static string? Absent(Query query, string name) =>
-        query.Text(name) is null ? null : query.Fail<string>(name, "does not belong to this source");
+        query.Text(name) is null ? null : query.Fail<string>(name, "is not supported for this credential source");
 
     // Parts of a Vault path: nothing that would leave the mount or change the request.
     private static string? Name(Query query, string name, bool required)
     {
         var text = query.Text(name);
-        if (text is null) return required ? query.Fail<string>(name, "is required for this source") : null;
+        if (text is null) return required ? query.Fail<string>(name, "is required for this credential source") : null;
         var good = text.Length is > 0 and <= MaxName && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_' or '/')
             && text.Split('/').All(part => part.Length > 0 && part.Any(c => c != '.'));
         return good
             ? text
             : query.Fail<string>(
                 name,
-                $"must be letters, digits, dots, dashes, underscores, with single slashes between parts, at most {MaxName} characters"
+                "must contain only letters, digits, dots, dashes and underscores, "
+                    + $"with single slashes between segments (at most {MaxName} characters)"
             );
     }
 }

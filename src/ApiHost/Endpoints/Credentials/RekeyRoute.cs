@@ -20,7 +20,7 @@ internal sealed class RekeyRoute(CredentialEditor editor)
             .Post(
                 "/rekey",
                 Handle,
-                new RouteDoc("Seal credentials and keys anew under the newest installation key")
+                new RouteDoc("Re-encrypt credentials and keys with the newest encryption key")
                 {
                     Body = BodyDoc.Empty,
                     BodyExample = "{}",

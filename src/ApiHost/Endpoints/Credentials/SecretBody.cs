@@ -20,7 +20,8 @@ internal static class SecretBody
     {
         if (context.Request.ContentType is not "application/octet-stream")
         {
-            await ProblemAnswer.Write(context, "unsupported_media_type", "A value is sent as application/octet-stream: exactly its bytes.");
+            await ProblemAnswer.Write(context, "unsupported_media_type",
+                "Send the value as raw bytes with the content type application/octet-stream.");
             return null;
         }
 
@@ -29,7 +30,7 @@ internal static class SecretBody
         if (filled > SecretBuffer.LargestSecret)
         {
             buffer.Wipe();
-            await ProblemAnswer.Write(context, "body_too_large", $"A value may have at most {SecretBuffer.LargestSecret} bytes.");
+            await ProblemAnswer.Write(context, "body_too_large", $"The value exceeds the limit of {SecretBuffer.LargestSecret} bytes.");
             return null;
         }
 
@@ -43,7 +44,7 @@ internal static class SecretBody
     private static string? Problem(ReadOnlySpan<byte> value)
     {
         var characters = Utf8.IsValid(value) ? Encoding.UTF8.GetCharCount(value) : value.Length;
-        if (characters < ShortestSecret) return $"must have at least {ShortestSecret} characters: a shorter one cannot be masked in output";
+        if (characters < ShortestSecret) return $"must have at least {ShortestSecret} characters, because shorter values cannot be masked in output";
         return value.ContainsAnyExcept(" \t\r\n"u8) ? null : "must not be blank";
     }
 

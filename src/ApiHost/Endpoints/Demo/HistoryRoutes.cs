@@ -20,19 +20,19 @@ internal sealed class HistoryRoutes(MadeUpHistory history, IMadeUpRuns runs, Api
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/demo/history").WithMetadata(Access.Admin);
-        group.Post("", Write, new RouteDoc("Make up a history of runs, on a development installation; the one before goes")
+        group.Post("", Write, new RouteDoc("Generate sample data on a development instance. This replaces any existing sample data")
         {
             Body = new("MadeUpHistory", static body => Asked(body)),
             BodyExample = """{"days":90,"runs":1200,"seed":1}""",
             AnswerExample = """{"runs":1200,"left":[]}""",
         });
-        group.Delete("", Remove, new RouteDoc("Remove the made-up history") { AnswerExample = """{"runs":1200}""" });
+        group.Delete("", Remove, new RouteDoc("Delete the sample data") { AnswerExample = """{"runs":1200}""" });
     }
 
     private static (int Days, int Runs, int Seed) Asked(JsonBody body) => (
-        body.Integer("days", "How far back it reaches; 90 when absent", 1, MostDays) ?? 90,
-        body.Integer("runs", "How many runs there are; 1200 when absent", 1, MostRuns) ?? 1200,
-        body.Integer("seed", "Another number gives another history; 1 when absent", 0, int.MaxValue) ?? 1);
+        body.Integer("days", "Number of days of history to generate (default: 90)", 1, MostDays) ?? 90,
+        body.Integer("runs", "Number of runs to generate (default: 1200)", 1, MostRuns) ?? 1200,
+        body.Integer("seed", "Random seed. Different seeds generate different data (default: 1)", 0, int.MaxValue) ?? 1);
 
     private async Task Write(HttpContext context)
     {
@@ -88,7 +88,7 @@ internal sealed class HistoryRoutes(MadeUpHistory history, IMadeUpRuns runs, Api
     {
         // The history belongs to the tenant of the development identities.
         if (settings.IsDevelopment && Caller.Of(context).Actor.Tenant == MadeUpHistory.Tenant) return true;
-        await ProblemAnswer.Write(context, "not_found", "Only the demo tenant of a development installation has a made-up history.");
+        await ProblemAnswer.Write(context, "not_found", "Sample data is available only in the demo tenant of a development instance.");
         return false;
     }
 }

@@ -15,7 +15,7 @@ internal sealed class ChainRoute(IEvidenceReader evidence, ChainVerifier chains)
         routes
             .MapGroup("/api/v1/executions/{id}/chain")
             .WithMetadata(Access.Read)
-            .Get("", Handle, new RouteDoc("Whether the stored events are those that were written") { Answer = typeof(ChainView) });
+            .Get("", Handle, new RouteDoc("Verify the hash chain of a run's events") { Answer = typeof(ChainView) });
 
     private async Task Handle(HttpContext context)
     {

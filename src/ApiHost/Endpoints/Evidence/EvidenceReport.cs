@@ -14,21 +14,22 @@ internal sealed class EvidenceReport(EvidenceReportBuilder builder, TimeProvider
 {
     private static readonly ImmutableArray<Field> Range =
     [
-        new("since", "Requested not earlier than this", true), new("until", "Requested earlier than this"),
-        new("environment", "Only this environment", Schema: Field.OneOf(WireNames<TargetEnvironment>.All)),
+        new("since", "Include only runs requested at or after this time", true), new("until", "Include only runs requested before this time"),
+        new("environment", "Filter by environment", Schema: Field.OneOf(WireNames<TargetEnvironment>.All)),
     ];
 
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/evidence").WithMetadata(Access.Evidence);
-        group.Get("", List, new RouteDoc("Runs of a time, newest first, each with its chain of events checked")
+        group.Get("", List, new RouteDoc("List runs in a time range with their hash chain status, newest first")
         {
             Answer = typeof(Page<EvidenceRun>),
             Query = [.. Range, .. Field.Page],
         });
         group.Get("/archive", Archive, new RouteDoc(
-            $"The bundles of all runs of a time in one file, with a table and a signed list of them; at most {EvidenceReportBuilder.MaxRuns:N0}")
+            "Export evidence for a time range. The archive has a bundle for each run, "
+                + $"a table and a signed manifest (at most {EvidenceReportBuilder.MaxRuns:N0} runs)")
         {
             AnswerType = "application/zip",
             Query = Range,
@@ -82,7 +83,7 @@ internal sealed class EvidenceReport(EvidenceReportBuilder builder, TimeProvider
     private static SessionFilter Filter(Query query)
     {
         var since = query.Moment("since");
-        if (since is null) query.Fail<string>("since", "is required: a time such as 2026-01-31T12:00:00Z");
+        if (since is null) query.Fail<string>("since", "is required and must be a time such as 2026-01-31T12:00:00Z");
         return new() { Since = since, Until = query.Moment("until"), Environment = query.OneOf<TargetEnvironment>("environment") };
     }
 }

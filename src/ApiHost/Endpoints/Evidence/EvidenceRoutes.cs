@@ -30,7 +30,7 @@ internal sealed class EvidenceRoutes(
         routes
             .MapGroup("/api/v1/executions/{id}/evidence")
             .WithMetadata(Access.Evidence)
-            .Get("", Handle, new RouteDoc("Signed evidence of a run, verifiable offline") { AnswerType = "application/zip" });
+            .Get("", Handle, new RouteDoc("Download a run's signed evidence for offline verification") { AnswerType = "application/zip" });
 
     private async Task Handle(HttpContext context)
     {
@@ -72,7 +72,7 @@ internal sealed class EvidenceRoutes(
         }
         catch (IOException e)
         {
-            await ProblemAnswer.Write(context, "unavailable", $"The evidence lies at {archived.Location}, which cannot be read now: {e.Message}");
+            await ProblemAnswer.Write(context, "unavailable", $"Failed to read the archived evidence at {archived.Location}: {e.Message}");
             return;
         }
 
@@ -105,7 +105,8 @@ internal sealed class EvidenceRoutes(
         }
         catch (IOException e) when (e is not EvidenceSigningException)
         {
-            await ProblemAnswer.Write(context, "unavailable", "The head cannot be anchored: the disk of the data directory is full or broken.");
+            await ProblemAnswer.Write(context, "unavailable",
+                "Failed to anchor the hash chain: the disk that holds the data directory is full or faulty.");
             return null;
         }
     }

@@ -17,7 +17,7 @@ internal sealed class KeyRoutes(EvidenceKeys keys, IEvidenceSigner signer)
             .Get(
                 "",
                 List,
-                new RouteDoc("Public keys of this installation; the first one signs")
+                new RouteDoc("List the public keys that verify evidence. The first key is the current signing key")
                 {
                     AnswerExample =
                         """{"keys":[{"kid":"NzbLsXh8uDCcd-6MNwXF4W_7noWXFZAfHkxZsRGC9Xs","pem":"-----BEGIN PUBLIC KEY-----\n...\n-----END PUBLIC KEY-----\n","use":"evidence","source":"local"}]}""",

@@ -68,7 +68,7 @@ internal sealed class CreateExecution(
         }
 
         if (!answerRefusal) return false;
-        var refusal = start.Refusal ?? throw new InvalidOperationException($"the key of session {start.Earlier} has no stored answer");
+        var refusal = start.Refusal ?? throw new InvalidOperationException($"the idempotency key of run {start.Earlier} has no stored response");
         // What the session itself refused stands in the audit log already.
         if (!start.IsPlanned)
         {
@@ -88,10 +88,11 @@ internal sealed class CreateExecution(
     private static SessionOrigin? Origin(JsonBody body, PlanRequest request)
     {
         return OriginOf(
-            request.Actor, Words("reason", "Why it is started") ?? request.Emergency, Words("expected_outcome", "What it is expected to bring"),
-            Words("security_effect", "What it means for security"));
+            request.Actor, Words("reason",
+                "The reason for the run") ?? request.Emergency, Words("expected_outcome", "The expected benefit of the run"),
+            Words("security_effect", "The security impact of the run"));
 
-        string? Words(string name, string about) => body.MaskedText(name, about + "; approvers see it", SessionOrigin.MaxReason);
+        string? Words(string name, string about) => body.MaskedText(name, about + " (shown to approvers)", SessionOrigin.MaxReason);
     }
 
     private async Task<SessionView> End(SessionView view, TimeSpan wait)

@@ -26,17 +26,17 @@ internal sealed class ExecutionRoutes(
     private static readonly Actor Nobody = Actor.System(new("nobody"));
     private static readonly Field[] Filters =
     [
-        new("ticket_id", "Only this ticket"),
-        new("environment", "Only this environment", Schema: Field.OneOf(WireNames<TargetEnvironment>.All)),
-        new("worker_id", "Only on this worker"),
-        new("requested_by", "Only from this subject"),
-        new("source", "Only what this asked for", Schema: Field.OneOf(WireNames<SessionSource>.All)),
-        new("since", "Only made since this time"),
-        new("until", "Only made before this time"),
-        new("runbook_id", "Only of this runbook"),
-        new("parent_id", "Only below this investigation or paused run", Schema: Field.Integer),
-        new("host", "Only what ran on this host of the inventory in the last 30 days"),
-        new("text", "Only with this text in ticket, id or title of the runbook, or requester"),
+        new("ticket_id", "Filter by ticket ID"),
+        new("environment", "Filter by environment", Schema: Field.OneOf(WireNames<TargetEnvironment>.All)),
+        new("worker_id", "Filter by worker"),
+        new("requested_by", "Filter by requester"),
+        new("source", "Filter by what triggered the run", Schema: Field.OneOf(WireNames<SessionSource>.All)),
+        new("since", "Include only runs created at or after this time"),
+        new("until", "Include only runs created before this time"),
+        new("runbook_id", "Filter by runbook ID"),
+        new("parent_id", "Filter by parent investigation or paused run", Schema: Field.Integer),
+        new("host", "Include only runs that ran on this inventory host in the last 30 days"),
+        new("text", "Search the ticket, runbook ID, runbook title and requester for this text"),
     ];
     private static readonly string[] CreateCodes =
     [
@@ -59,10 +59,10 @@ internal sealed class ExecutionRoutes(
             .Get(
                 "/{id}",
                 sockets.Handle,
-                new RouteDoc("Events of a run, live, over WebSocket")
+                new RouteDoc("Stream a run's events over WebSocket")
                 {
                     Status = 101,
-                    Query = [new("last_event_id", "Resume after this event", Schema: Field.Integer)],
+                    Query = [new("last_event_id", "Resume after this event ID", Schema: Field.Integer)],
                     Codes = ["origin_not_allowed"],
                 }
             );
@@ -89,7 +89,7 @@ internal sealed class ExecutionRoutes(
             .Post(
                 "/preview",
                 preview.Handle,
-                new RouteDoc("What would run, and who must agree; nothing is made")
+                new RouteDoc("Preview a run's steps and required approvals without starting it")
                 {
                     Body = new("PreviewRequest", static body => PreviewExecution.Read(body, Nobody)),
                     BodyExample = PlanFields.Example,
@@ -102,7 +102,7 @@ internal sealed class ExecutionRoutes(
 
     private void Commands(IEndpointRouteBuilder group)
     {
-        Command("approve", SessionCommands.Vote, new("Vote on the gate of a step")
+        Command("approve", SessionCommands.Vote, new("Approve or reject a step")
         {
             BodyExample = """{"step_number":2,"approved":true,"notes":"checked the volume"}""",
             Codes =
@@ -111,20 +111,20 @@ internal sealed class ExecutionRoutes(
                 "already_voted", "approval_expired", "already_ended",
             ],
         }).WithMetadata(Access.Vote);
-        Command("directive", SessionCommands.Directive, new("Answer a paused run")
+        Command("directive", SessionCommands.Directive, new("Resume, retry, roll back or cancel a paused run")
         {
             BodyExample = """{"directive":"retry","reason":"the volume is mounted again"}""",
             Codes = ["not_paused", "already_ended"],
         }).WithMetadata(Access.Operator);
-        Command("answer", SessionCommands.AnswerStep, new("Answer the question of a manual step, or say that it could not be done")
+        Command("answer", SessionCommands.AnswerStep, new("Answer a manual step, or mark it as failed")
         {
             BodyExample = """{"step_number":3,"answer":"yes","values":{"host":"web-2"}}""",
             Codes = ["no_question", "no_such_step", "not_eligible", "answer_invalid", "self_approval", "already_ended"],
         }).WithMetadata(Access.Answer);
-        Command("pause", SessionCommands.Pause, WithReason("Stop before the next step, and between hosts")).WithMetadata(Access.Operator);
-        Command("cancel", SessionCommands.Cancel, WithReason("End now; the running process tree is killed")).WithMetadata(Access.Operator);
+        Command("pause", SessionCommands.Pause, WithReason("Pause a run before its next step or host")).WithMetadata(Access.Operator);
+        Command("cancel", SessionCommands.Cancel, WithReason("Cancel a run. Any running processes are killed")).WithMetadata(Access.Operator);
         // 202: its commands run afterwards.
-        Command("rollback", SessionCommands.RollBack, WithReason("Take back one step, or all that ran in reverse") with { Status = 202 })
+        Command("rollback", SessionCommands.RollBack, WithReason("Roll back one step, or all executed steps in reverse order") with { Status = 202 })
             .WithMetadata(Access.Operator);
 
         IEndpointConventionBuilder Command(string verb, Func<JsonBody, Actor, SessionCommand> read, RouteDoc doc) =>
@@ -144,15 +144,15 @@ internal sealed class ExecutionRoutes(
             "",
             read.List,
             new RouteDoc(
-                "Runs, newest first. A page that looked for text or several filters may be short and have a cursor: older ones are behind it"
+                "List runs, newest first. With a text search or several filters, a page can be short even when more pages follow"
             )
             {
                 Answer = typeof(Page<SessionView>),
                 Query =
                 [
-                    new("state", "Only this state", Schema: Field.OneOf(WireNames<SessionState>.All)),
+                    new("state", "Filter by state", Schema: Field.OneOf(WireNames<SessionState>.All)),
                     .. Filters,
-                    new("steps", "false leaves steps and approvals out; progress and failure are always there", Schema: Field.Boolean),
+                    new("steps", "Set to false to omit steps and approvals. Progress and failure details are always included", Schema: Field.Boolean),
                     .. Field.Page,
                 ],
             }
@@ -160,7 +160,7 @@ internal sealed class ExecutionRoutes(
         group.Get(
             "/counts",
             read.Counts,
-            new RouteDoc("How many runs are in each state: all that live, and the newest 10,000 that have ended")
+            new RouteDoc("Count runs by state. The counts cover all active runs and the 10,000 most recent finished runs")
             {
                 Answer = typeof(SessionCounts),
                 Query = [.. Filters],
@@ -169,40 +169,41 @@ internal sealed class ExecutionRoutes(
         group.Get(
             "/histogram",
             read.Histogram,
-            new RouteDoc("How many runs were made in each interval of a time, by how they ended. Intervals without any are left out")
+            new RouteDoc("Count runs per time interval, grouped by outcome. Empty intervals are omitted")
             {
                 Answer = typeof(SessionHistogram),
                 Query =
                 [
-                    new("state", "Only this state", Schema: Field.OneOf(WireNames<SessionState>.All)),
+                    new("state", "Filter by state", Schema: Field.OneOf(WireNames<SessionState>.All)),
                     .. Filters,
-                    new("interval", "Seconds, at least 60, and at most 1,000 intervals; 3600 when absent", Schema: Field.Integer),
+                    new("interval", "Interval length in seconds, at least 60 (default: 3600). The time range can span at most 1,000 intervals",
+                        Schema: Field.Integer),
                 ],
             }
         );
         group.Get(
             "/{id}",
             read.Get,
-            new RouteDoc("A run")
+            new RouteDoc("Get a run")
             {
                 Answer = typeof(SessionView),
-                Query = [new("at", "As it was after this event", Schema: Field.Integer)],
+                Query = [new("at", "Return the state of the run as of this event", Schema: Field.Integer)],
                 Codes = ["no_such_event", "session_archived"],
             }
         );
-        group.Get("/{id}/why", read.Why, new RouteDoc("Why it does not run") { Answer = typeof(WhyView) });
+        group.Get("/{id}/why", read.Why, new RouteDoc("Explain why a run is blocked") { Answer = typeof(WhyView) });
         group.Get(
             "/{id}/steps/{step}/output",
             read.Output,
-            new RouteDoc("A step's output, redacted")
+            new RouteDoc("Get a step's redacted output")
             {
                 AnswerType = "text/plain",
                 Query =
                 [
-                    new("stream", "Which one", Schema: Field.OneOf("stdout, stderr, all")),
-                    new("host", "Only what this host printed"),
-                    new("offset", "First byte", Schema: Field.Integer),
-                    new("limit", "Most bytes", Schema: Field.Integer),
+                    new("stream", "The output stream to return", Schema: Field.OneOf("stdout, stderr, all")),
+                    new("host", "Return only the output from this host"),
+                    new("offset", "The byte offset to start from", Schema: Field.Integer),
+                    new("limit", "Maximum number of bytes to return", Schema: Field.Integer),
                 ],
                 Codes = ["no_such_step", "no_such_host", "session_archived"],
             }
@@ -210,13 +211,13 @@ internal sealed class ExecutionRoutes(
         group.Get(
             "/{id}/events",
             events.Handle,
-            new RouteDoc("Stored events, oldest first; with wait a long poll")
+            new RouteDoc("List a run's events, oldest first. Set wait to use long polling")
             {
                 Query =
                 [
-                    new("since", "After this event", Schema: Field.Integer),
-                    new("limit", "Most events, 1..1000", Schema: Field.Integer),
-                    new("wait", "Seconds to wait for the first, 0..25", Schema: Field.Integer),
+                    new("since", "Return events after this event ID", Schema: Field.Integer),
+                    new("limit", "Maximum number of events, from 1 to 1000", Schema: Field.Integer),
+                    new("wait", "Seconds to wait for the first event, from 0 to 25", Schema: Field.Integer),
                 ],
                 AnswerExample =
                     """{"events":[{"event":"session.created","event_id":1,"session_id":1,"step_number":null,"timestamp":"2026-01-31T12:00:00.000Z","payload":{},"meta":{}}],"next":1,"last_event_seq":1,"end":false}""",

@@ -19,14 +19,15 @@ internal sealed class KeptFileRoutes(OwnSession own, IKeptFileStore kept, IReten
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/executions/{id}/files").WithMetadata(Access.Read);
-        group.Get("", List, new RouteDoc("Files that steps of the run kept") { Answer = typeof(Page<KeptFileAnswer>), Query = [.. Field.Page] });
+        group.Get("", List, new RouteDoc("List a run's artifacts") { Answer = typeof(Page<KeptFileAnswer>), Query = [.. Field.Page] });
         group.Get(
             "/{sha256}",
             Get,
-            new RouteDoc("A kept file, as a download. Range goes on with one that broke off")
+            new RouteDoc("Download an artifact. Use the Range header to resume an interrupted download")
             {
                 AnswerType = "application/octet-stream",
-                Query = [new("name", "Its name in the list, where several files have this content"), new("host", "The same for its host")],
+                Query = [new("name", "The artifact name, if several artifacts have the same content"), new("host",
+                    "The artifact's host, if several artifacts have the same content")],
                 Codes = ["no_such_file", "session_archived", "range_not_satisfiable"],
             }
         );
@@ -46,7 +47,7 @@ internal sealed class KeptFileRoutes(OwnSession own, IKeptFileStore kept, IReten
         var file = FilesOf(view).FirstOrDefault(f => f.Sha256 == digest && (name ?? f.Name) == f.Name && (host ?? f.Host) == f.Host);
         if (file is null)
         {
-            await ProblemAnswer.Write(context, "no_such_file", "No step of the session kept such a file.");
+            await ProblemAnswer.Write(context, "no_such_file", "The artifact was not found in this run.");
             return;
         }
 
@@ -54,9 +55,9 @@ internal sealed class KeptFileRoutes(OwnSession own, IKeptFileStore kept, IReten
         if (await kept.Size(id, context.RequestAborted) is { } size)
             await Send(context, id, file, size);
         else if (await retention.Find(view.TenantId, view.SessionId, context.RequestAborted) is { Stage: > RetentionStage.Archived } archive)
-            await ArchivedAnswer.Write(context, archive, "The kept files");
+            await ArchivedAnswer.Write(context, archive, "The artifacts");
         else
-            await ProblemAnswer.Write(context, "no_such_file", "The content of this file is not stored.");
+            await ProblemAnswer.Write(context, "no_such_file", "The content of this artifact is not stored.");
     }
 
     private async Task Send(HttpContext context, KeptFileId id, KeptFileAnswer file, long size)
@@ -64,7 +65,7 @@ internal sealed class KeptFileRoutes(OwnSession own, IKeptFileStore kept, IReten
         if (Range(context, id, size) is not var (from, to))
         {
             context.Response.Headers.ContentRange = $"bytes */{size}";
-            await ProblemAnswer.Write(context, "range_not_satisfiable", $"The file has {size} bytes.");
+            await ProblemAnswer.Write(context, "range_not_satisfiable", $"The file size is {size} bytes.");
             return;
         }
 
@@ -89,7 +90,7 @@ internal sealed class KeptFileRoutes(OwnSession own, IKeptFileStore kept, IReten
             {
                 var piece = await kept.Read(id, from, context.RequestAborted);
                 // Removed meanwhile: the client must not take what it has for the whole file.
-                if (piece.IsEmpty) throw new StoreUnavailableException("The file is gone.");
+                if (piece.IsEmpty) throw new StoreUnavailableException("The file no longer exists.");
                 if (piece.Length > to - from) piece = piece[..(int)(to - from)];
                 await context.Response.Body.WriteAsync(piece, context.RequestAborted);
                 from += piece.Length;

@@ -13,7 +13,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 /// </summary>
 internal sealed class OwnSession(IGrainFactory grains, ISessionReader reader)
 {
-    private const string None = "There is no such session.";
+    private const string None = "The run was not found.";
 
     /// <summary>The number in the path; null, with 404 answered, when it is none.</summary>
     public static async ValueTask<SessionId?> Number(HttpContext context)

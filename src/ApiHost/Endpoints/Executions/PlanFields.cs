@@ -16,7 +16,7 @@ internal static class PlanFields
     private const int MaxTicket = 200;
     private const int MaxInputs = 64;
 
-    private static readonly TableShape InputShape = new("The runbook's inputs by name", new AnyShape(""), MaxInputs);
+    private static readonly TableShape InputShape = new("Runbook input values, keyed by name", new AnyShape(""), MaxInputs);
 
     /// <summary>Reads them; problems are noted on the body.</summary>
     public static PlanRequest Read(JsonBody body, Actor actor)
@@ -25,25 +25,27 @@ internal static class PlanFields
         return new()
         {
             Actor = actor,
-            TicketId = body.Name("ticket_id", "The ticket", MaxTicket, required: true) ?? "",
-            RunbookId = body.Name("runbook_id", "The runbook; derived from the ticket when absent", MaxTicket),
+            TicketId = body.Name("ticket_id", "The ticket ID", MaxTicket, required: true) ?? "",
+            RunbookId = body.Name("runbook_id", "The runbook ID (default: the runbook that matches the ticket)", MaxTicket),
             EnvironmentProfile = profile ?? default,
             DerivesProfile = profile is null,
             ValidationMode = Validation(body),
-            ApproveOnce = body.Flag("approve_once", "One decision covers every step whose command is known before the start") ?? false,
+            ApproveOnce = body.Flag("approve_once",
+                "Request a single approval for all steps whose commands are known before the run starts") ?? false,
             Emergency = body.MaskedText(
-                "emergency", "Why whoever is on call makes this change alone; it is reviewed afterwards", SessionOrigin.MaxReason),
+                "emergency", "The on-call engineer's reason for making an emergency change without approval. The change is reviewed afterward",
+                    SessionOrigin.MaxReason),
             InputsJson = Inputs(body),
         };
     }
 
     /// <summary>Reads <c>environment_profile</c>.</summary>
     public static EnvironmentProfile? Profile(JsonBody body) => body.OneOf<EnvironmentProfile>(
-        "environment_profile", "Where and how strictly it runs; when absent the strictest of the runbook's only environment");
+        "environment_profile", "The environment profile (default: the strictest profile for the runbook's environment, if it has only one)");
 
     /// <summary>Reads <c>validation_mode</c>.</summary>
     public static ValidationMode? Validation(JsonBody body) =>
-        body.OneOf<ValidationMode>("validation_mode", "Which steps wait for a human; policy's default when absent");
+        body.OneOf<ValidationMode>("validation_mode", "The approval mode, which determines the steps that require approval (default: set by policy)");
 
     /// <summary>Reads <c>inputs</c>, each as JSON text.</summary>
     public static ImmutableSortedDictionary<string, string> Inputs(JsonBody body)
@@ -51,7 +53,7 @@ internal static class PlanFields
         if (body.Element("inputs", InputShape) is not { } inputs) return ImmutableSortedDictionary<string, string>.Empty;
         var read = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
         foreach (var input in inputs.EnumerateObject()) read[input.Name] = input.Value.GetRawText();
-        if (read.Count > MaxInputs) body.Fail("inputs", $"must have at most {MaxInputs} members");
+        if (read.Count > MaxInputs) body.Fail("inputs", $"must have at most {MaxInputs} entries");
         return read.ToImmutable();
     }
 }

@@ -16,7 +16,7 @@ internal sealed class PreviewExecution(IGrainFactory grains, ITargetActions acti
     /// <summary>Reads the body, which is that of create; a key has nothing to repeat here.</summary>
     public static PlanRequest Read(JsonBody body, Actor actor) => CreateExecution.Read(body, actor).Request with
     {
-        Draft = body.Text("draft", "Text of a runbook that is not stored, to plan in place of a stored one", RunbookProposal.MaxSource),
+        Draft = body.Text("draft", "The source of an unsaved runbook to preview instead of a saved one", RunbookProposal.MaxSource),
     };
 
     /// <summary>Answers 200 with the plan, also when it may not start, or the refusal when there is no plan at all.</summary>

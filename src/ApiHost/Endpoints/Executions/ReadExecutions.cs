@@ -58,8 +58,9 @@ internal sealed class ReadExecutions(
         var until = filter.Until ?? time.GetUtcNow();
         var since = filter.Since ?? until - HistogramPeriod;
         var interval = TimeSpan.FromSeconds(query.Number("interval", 3600, 60, int.MaxValue)!.Value);
-        if (since >= until) query.Fail<string>("since", "must be before until");
-        else if ((until - since) / interval > MostIntervals) query.Fail<string>("interval", $"must leave at most {MostIntervals} intervals");
+        if (since >= until) query.Fail<string>("since", "must be earlier than 'until'");
+        else if ((until - since) / interval > MostIntervals) query.Fail<string>("interval",
+            $"must divide the time range into at most {MostIntervals} intervals");
         if (!await query.IsGood()) return;
         filter = filter with { Since = since, Until = until };
         var found = await reader.Histogram(Caller.Of(context).Actor.Tenant, filter, interval, context.RequestAborted);
@@ -76,7 +77,8 @@ internal sealed class ReadExecutions(
         {
             if (await own.Head(context) is not { } head) return;
             var past = await reader.ViewAt(head.TenantId, head.SessionId, at.Value, context.RequestAborted);
-            if (past is null) await ProblemAnswer.Write(context, "no_such_event", $"The session has events 1 to {head.LastEventSeq}.");
+            if (past is null) await ProblemAnswer.Write(context, "no_such_event",
+                $"The event was not found. This run has events 1 to {head.LastEventSeq}.");
             else await Answer.Json(context, StatusCodes.Status200OK, await own.WithOutputs(past, context.RequestAborted));
             return;
         }
@@ -114,7 +116,7 @@ internal sealed class ReadExecutions(
             || step > view.Steps.Length
         )
         {
-            await ProblemAnswer.Write(context, "no_such_step", $"The session has steps 1 to {view.Steps.Length}.");
+            await ProblemAnswer.Write(context, "no_such_step", $"The step was not found. This run has steps 1 to {view.Steps.Length}.");
             return;
         }
 
@@ -128,7 +130,7 @@ internal sealed class ReadExecutions(
         var archive = slice.Total == 0 ? await retention.Find(view.TenantId, view.SessionId, context.RequestAborted) : null;
         if (archive is { Stage: > RetentionStage.Archived })
         {
-            await ArchivedAnswer.Write(context, archive, "The outputs");
+            await ArchivedAnswer.Write(context, archive, "The logs");
             return;
         }
 
@@ -141,7 +143,7 @@ internal sealed class ReadExecutions(
 
     private static string? HostProblem(StepView step, string host)
     {
-        if (step.Hosts.IsDefaultOrEmpty) return $"Step {step.StepNumber} runs on no host of the inventory.";
+        if (step.Hosts.IsDefaultOrEmpty) return $"Step {step.StepNumber} does not run on any inventory host.";
         return step.Hosts.Any(h => h.Host == host) ? null : $"Step {step.StepNumber} does not run on {host}.";
     }
 

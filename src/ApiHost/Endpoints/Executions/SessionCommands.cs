@@ -15,41 +15,44 @@ internal sealed class SessionCommands(
 {
     private const int MaxReason = 2000;
     private const int MaxName = 200;
-    private static readonly TableShape ValueShape = new("What it wants to know, by name", new WordShape("", int.MaxValue), int.MaxValue);
+    private static readonly TableShape ValueShape = new(
+        "Values for the fields that the step asks for, keyed by name", new WordShape("", int.MaxValue), int.MaxValue);
 
     /// <summary>Reads the body of <c>POST .../approve</c>.</summary>
     public static DecideStep Vote(JsonBody body, Actor actor) => new()
     {
         Actor = actor,
-        StepNumber = body.Integer("step_number", "Any step of the gate", int.MinValue, int.MaxValue, required: true) ?? 0,
-        Approved = body.Flag("approved", "For or against", required: true) ?? false,
-        Notes = body.MaskedText("notes", "Why", MaxReason),
-        ApproverRole = body.Name("approver_role", "The role in which the vote counts; must be held", MaxName),
-        ApprovalId = body.Name("approval_id", "The task that was seen", MaxName) is { } id ? new ApprovalId(id) : null,
-        Digest = body.Name("digest", "The digest that was seen", MaxName),
+        StepNumber = body.Integer("step_number", "The number of any step that the approval covers", int.MinValue, int.MaxValue, required: true) ?? 0,
+        Approved = body.Flag("approved", "Set to true to approve or false to reject", required: true) ?? false,
+        Notes = body.MaskedText("notes", "A comment", MaxReason),
+        ApproverRole = body.Name("approver_role", "The role to vote as. You must have this role", MaxName),
+        ApprovalId = body.Name("approval_id", "The ID of the approval task that you reviewed", MaxName) is { } id ? new ApprovalId(id) : null,
+        Digest = body.Name("digest", "The digest that you reviewed", MaxName),
     };
 
     /// <summary>Reads the body of <c>POST .../directive</c>.</summary>
     public static GiveDirective Directive(JsonBody body, Actor actor) =>
-        new(body.OneOf<DirectiveKind>("directive", "What to do", required: true) ?? default, Reason(body)) { Actor = actor };
+        new(body.OneOf<DirectiveKind>("directive", "The action to take", required: true) ?? default, Reason(body)) { Actor = actor };
 
     /// <summary>Reads the body of <c>POST .../answer</c>.</summary>
     public static AnswerStep AnswerStep(JsonBody body, Actor actor) => new()
     {
         Actor = actor,
-        StepNumber = body.Integer("step_number", "The step that asks", int.MinValue, int.MaxValue, required: true) ?? 0,
-        QuestionId = body.Integer("question_id", "The run's question_id; the answer is refused if another question is open", 1, int.MaxValue),
-        Answer = body.Text("answer", "One of its answers; may be absent where there is only one", 100),
+        StepNumber = body.Integer("step_number", "The number of the manual step", int.MinValue, int.MaxValue, required: true) ?? 0,
+        QuestionId = body.Integer("question_id", "The run's question_id. The answer is rejected if a different question is open", 1, int.MaxValue),
+        Answer = body.Text("answer", "One of the allowed answers. Optional if there is only one", 100),
         Values = Values(body),
-        CouldNot = body.MaskedText("could_not", "Why it could not be done", MaxReason),
-        Notes = body.MaskedText("notes", "What else there is to say", MaxReason),
+        CouldNot = body.MaskedText("could_not", "The reason why the step could not be completed", MaxReason),
+        Notes = body.MaskedText("notes", "An optional comment", MaxReason),
     };
 
     /// <summary>Reads the body of <c>POST .../pause</c>.</summary>
     public static PauseSession Pause(JsonBody body, Actor actor) => new(Reason(body))
     {
         Actor = actor,
-        When = body.OneOf<PauseAt>("when", "What ends first: the step or its running hosts, all steps for these hosts, or nothing (now)") ?? PauseAt.Step,
+        When = body.OneOf<PauseAt>("when",
+            "When to pause: after the current step or its running hosts, after all steps for the current hosts, "
+                + "or immediately (now)") ?? PauseAt.Step,
     };
 
     /// <summary>Reads the body of <c>POST .../cancel</c>.</summary>
@@ -57,7 +60,7 @@ internal sealed class SessionCommands(
 
     /// <summary>Reads the body of <c>POST .../rollback</c>.</summary>
     public static RollBackSession RollBack(JsonBody body, Actor actor) =>
-        new(body.Integer("step_number", "Only this step", int.MinValue, int.MaxValue), Reason(body)) { Actor = actor };
+        new(body.Integer("step_number", "Roll back only this step", int.MinValue, int.MaxValue), Reason(body)) { Actor = actor };
 
     /// <summary>Carries out what a body asks for.</summary>
     public async Task Run(HttpContext context, int status, Func<JsonBody, Actor, SessionCommand> read)
@@ -118,11 +121,11 @@ internal sealed class SessionCommands(
         {
             if (value.Value.ValueKind is JsonValueKind.String or JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False)
                 values[value.Name] = value.Value.ValueKind == JsonValueKind.String ? value.Value.GetString()! : value.Value.GetRawText();
-            else body.Fail("values." + value.Name, "must be text, a number or a boolean");
+            else body.Fail("values." + value.Name, "must be a string, number or boolean");
         }
 
         return values.ToImmutable();
     }
 
-    private static string Reason(JsonBody body) => body.MaskedText("reason", "Why", MaxReason, required: true) ?? "";
+    private static string Reason(JsonBody body) => body.MaskedText("reason", "The reason", MaxReason, required: true) ?? "";
 }

@@ -21,8 +21,8 @@ internal sealed class DeliveryCheck(HookSecrets secrets, TimeProvider time)
     public static string? PasswordProblem(HttpRequest request, StoredHook hook)
     {
         if (PasswordOf(request) is not { } given)
-            return "Send the hook's secret as Authorization: Bearer, or as the password of basic authentication.";
-        return HookSecrets.IsSecret(hook, given) ? null : "The secret is not the hook's.";
+            return "Send the webhook secret as a bearer token in the Authorization header, or as the basic authentication password.";
+        return HookSecrets.IsSecret(hook, given) ? null : "The webhook secret is incorrect.";
     }
 
     /// <summary>Checks the signature of a body.</summary>
@@ -42,13 +42,13 @@ internal sealed class DeliveryCheck(HookSecrets secrets, TimeProvider time)
         HttpRequest request, StoredHook hook, string header, string scheme, string? timeHeader, string separator, ReadOnlySpan<byte> body)
     {
         var signatures = request.Headers[header].ToString().Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        if (signatures.Length == 0) return new($"The delivery is not signed: the header {header} is missing.");
+        if (signatures.Length == 0) return new($"The delivery is not signed: the {header} header is missing.");
         var signedAt = timeHeader is null ? null : request.Headers[timeHeader].ToString();
         if (signedAt is not null && TimeProblem(signedAt, timeHeader!) is { } late) return new(late);
         var expected = secrets.Sign(hook, Encoding.UTF8.GetBytes(signedAt + (signedAt is null ? "" : separator)), body);
         return signatures.Any(s => IsEqual(s, scheme, expected))
             ? new(null, Convert.ToHexStringLower(expected), signedAt)
-            : new($"The signature in {header} is not that of this body under the hook's secret.");
+            : new($"The signature in {header} does not match the request body and the webhook secret.");
     }
 
     private static bool IsEqual(string signature, string scheme, byte[] expected)
@@ -63,10 +63,11 @@ internal sealed class DeliveryCheck(HookSecrets secrets, TimeProvider time)
     {
         var now = time.GetUtcNow().ToUnixTimeSeconds();
         if (!long.TryParse(signedAt, NumberStyles.None, CultureInfo.InvariantCulture, out var seconds))
-            return $"{header} must be a time in seconds since 1970.";
+            return $"{header} must be a Unix timestamp in seconds.";
         return seconds >= now - Tolerance.TotalSeconds && seconds <= now + Tolerance.TotalSeconds
             ? null
-            : $"The delivery was signed at {header} {signedAt}, and it is {now} here: at most {Tolerance.TotalMinutes} minutes may lie between.";
+            : $"The delivery's {header} is {signedAt}, but the server time is {now}. "
+                + $"They must be within {Tolerance.TotalMinutes} minutes of each other.";
     }
 
     private static string? PasswordOf(HttpRequest request)

@@ -22,21 +22,22 @@ internal static class HookBody
     private const int MaxChoices = 100;
 
     private static readonly TableShape Inputs =
-        new("The runbook's inputs by name; texts may hold parts of the alert", new AnyShape(""), int.MaxValue);
+        new("Runbook input values, keyed by name. Strings can include fields from the alert", new AnyShape(""), int.MaxValue);
 
     /// <summary>The hook without what is not the caller's to say; what is wrong is noted in the body.</summary>
     public static (Hook Hook, string? Secret, long? Version) Read(string name, JsonBody body)
     {
-        if (!Hook.IsName(name)) body.Fail("name", $"must be a letter or digit, then letters, digits, . _ -, at most {Hook.MaxName} characters");
-        var rules = body.Objects("rules", "Which alerts start which run; the first that fits counts", Rule, required: true);
+        if (!Hook.IsName(name)) body.Fail("name",
+            $"must start with a letter or digit and contain only letters, digits, dots, dashes and underscores (at most {Hook.MaxName} characters)");
+        var rules = body.Objects("rules", "Rules that map alerts to runs. The first matching rule applies", Rule, required: true);
         var hook = new Hook
         {
             HookId = "",
             Name = name,
-            Kind = body.OneOf<HookKind>("kind", "What delivers to it; cannot be changed", required: true) ?? default,
+            Kind = body.OneOf<HookKind>("kind", "The provider that sends the alerts. This cannot be changed later", required: true) ?? default,
             Rules = rules,
-            StartsPerMinute = body.Integer("starts_per_minute", "Most runs started within a minute; 10 when absent", 1, 60) ?? 10,
-            LiveRuns = body.Integer("live_runs", "Most of its runs that are live at once; 20 when absent", 1, 200) ?? 20,
+            StartsPerMinute = body.Integer("starts_per_minute", "Maximum number of runs started per minute (default: 10)", 1, 60) ?? 10,
+            LiveRuns = body.Integer("live_runs", "Maximum number of concurrent active runs (default: 20)", 1, 200) ?? 20,
         };
         var (secret, version) = (SecretOf(body), body.Version());
         // Of fields that are wrong by themselves nothing more is to be said.
@@ -51,30 +52,31 @@ internal static class HookBody
     /// <summary>A secret that the source brings; null for none.</summary>
     public static string? SecretOf(JsonBody body)
     {
-        var secret = body.Text("secret", "The source's own secret, for sources that sign bodies; a new one is made when absent", HookSecrets.Longest);
+        var secret = body.Text("secret",
+            "The provider's signing secret, for providers that sign requests (default: a generated secret)", HookSecrets.Longest);
         if (secret?.Length < HookSecrets.Shortest) body.Fail("secret", $"must have at least {HookSecrets.Shortest} characters");
         return secret;
     }
 
     private static HookRule Rule(JsonBody body) => new()
     {
-        Name = body.Name("name", "Its name", Hook.MaxName, required: true) ?? "",
-        When = body.Objects("when", "What an alert must fulfil, all of it", Condition),
-        Ticket = body.Text("ticket", "The run's ticket", MaxText, required: true) ?? "",
-        Runbook = body.Text("runbook", "The runbook; derived from the ticket when absent", MaxText),
-        EnvironmentProfile = body.Text("environment_profile", "Where and how strictly it runs", MaxText),
+        Name = body.Name("name", "The rule name", Hook.MaxName, required: true) ?? "",
+        When = body.Objects("when", "Conditions that an alert must meet. All of them must match", Condition),
+        Ticket = body.Text("ticket", "The ticket ID for the run", MaxText, required: true) ?? "",
+        Runbook = body.Text("runbook", "The runbook ID (default: the runbook that matches the ticket)", MaxText),
+        EnvironmentProfile = body.Text("environment_profile", "The environment profile", MaxText),
         Inputs = body.Element("inputs", Inputs) is { } inputs
             ? inputs.EnumerateObject().ToImmutableSortedDictionary(i => i.Name, i => i.Value.Clone(), StringComparer.Ordinal)
             : ImmutableSortedDictionary<string, JsonElement>.Empty,
-        OnResolved = body.OneOf<OnResolved>("on_resolved", "What becomes of the run when the alert ends") ?? OnResolved.Note,
+        OnResolved = body.OneOf<OnResolved>("on_resolved", "What happens to the run when the alert resolves") ?? OnResolved.Note,
     };
 
     private static HookCondition Condition(JsonBody body) =>
-        new(body.Text("pointer", "The part of the alert, as a JSON pointer", MaxText, required: true) ?? "")
+        new(body.Text("pointer", "The alert field to test, as a JSON pointer", MaxText, required: true) ?? "")
         {
-            EqualTo = body.Text("equals", "It must be this", MaxText),
-            OneOf = body.Names("one_of", "It must be one of these", MaxChoices, MaxText)?.ToImmutableArray(),
-            Pattern = body.Text("pattern", "It must match this regular expression", MaxText),
-            Exists = body.Flag("exists", "Whether it must be there"),
+            EqualTo = body.Text("equals", "The field must equal this value", MaxText),
+            OneOf = body.Names("one_of", "The field must equal one of these values", MaxChoices, MaxText)?.ToImmutableArray(),
+            Pattern = body.Text("pattern", "The field must match this regular expression", MaxText),
+            Exists = body.Flag("exists", "Whether the field must exist"),
         };
 }

@@ -17,8 +17,8 @@ internal sealed class HookMetrics
 
     public HookMetrics(Meter meter)
     {
-        _deliveries = meter.CreateCounter<long>("hook_deliveries_total", description: "Deliveries to hooks by result");
-        _alerts = meter.CreateCounter<long>("hook_alerts_total", description: "Alerts in them by what they led to");
+        _deliveries = meter.CreateCounter<long>("hook_deliveries_total", description: "Webhook deliveries, by result");
+        _alerts = meter.CreateCounter<long>("hook_alerts_total", description: "Alerts received through webhooks, by outcome");
     }
 
     /// <summary>A delivery that was handled, with its alerts.</summary>

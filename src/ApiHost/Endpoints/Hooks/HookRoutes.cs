@@ -37,7 +37,7 @@ internal sealed class HookRoutes(
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.Post("/hooks/{id}", receive.Handle, new RouteDoc("Deliver alerts to a hook, with its secret or signed under it")
+        routes.Post("/hooks/{id}", receive.Handle, new RouteDoc("Deliver alerts to a webhook. Authenticate with the webhook secret or a signature")
         {
             Status = 202,
             Answer = typeof(HookDelivery),
@@ -46,19 +46,19 @@ internal sealed class HookRoutes(
         }).WithMetadata(Access.Open);
         var group = routes.MapGroup("/api/v1/hooks").WithMetadata(Access.Read);
         group.GuardVersions(VersionOf);
-        group.Get("", List, new RouteDoc("The tenant's hooks") { Answer = typeof(Page<Hook>), Query = Field.Page });
-        group.Get("/{id}", Show, new RouteDoc("A hook") { Answer = typeof(Hook) });
-        group.Get("/{id}/deliveries", Deliveries, new RouteDoc("A hook's deliveries and what they led to, newest first")
+        group.Get("", List, new RouteDoc("List webhooks") { Answer = typeof(Page<Hook>), Query = Field.Page });
+        group.Get("/{id}", Show, new RouteDoc("Get a webhook") { Answer = typeof(Hook) });
+        group.Get("/{id}/deliveries", Deliveries, new RouteDoc("List a webhook's deliveries and their outcomes, newest first")
         {
             Answer = typeof(Page<HookDelivery>),
             Query = Field.Page,
         });
-        group.Get("/{id}/waiting", Waiting, new RouteDoc("The alerts that a hook's limits hold back, in the order in which they start")
+        group.Get("/{id}/waiting", Waiting, new RouteDoc("List alerts that are queued by a webhook's limits, in start order")
         {
             Answer = typeof(Page<HeldBackAlert>),
             Query = Field.Page,
         });
-        group.Post("/{id}/test", Try, new RouteDoc("What a recorded delivery would do; nothing is started")
+        group.Post("/{id}/test", Try, new RouteDoc("Test a recorded delivery without starting any runs")
         {
             Answer = typeof(HookTrial),
             Body = BodyDoc.Foreign,
@@ -69,23 +69,23 @@ internal sealed class HookRoutes(
 
     private void Changes(IEndpointRouteBuilder group)
     {
-        group.Put("/{id}", Put, new RouteDoc("Add or replace a hook; a new one's secret is shown this once")
+        group.Put("/{id}", Put, new RouteDoc("Create or replace a webhook. A new webhook's secret is returned only once")
         {
             Answer = typeof(SavedHook),
             Body = new("HookRequest", static body => HookBody.Read("", body)),
             BodyExample = HookBody.Example,
             Codes = ["version_conflict", "hooks_full", "insecure_transport"],
         }).WithMetadata(Access.Admin);
-        group.Post("/{id}/secret", Rotate, new RouteDoc("Replace a hook's secret; the old one is refused from then on")
+        group.Post("/{id}/secret", Rotate, new RouteDoc("Rotate a webhook's secret. The old secret stops working immediately")
         {
             Answer = typeof(SavedHook),
             Body = new("HookSecretRequest", static body => HookBody.SecretOf(body)),
             BodyExample = "{}",
             Codes = ["version_conflict", "insecure_transport"],
         }).WithMetadata(Access.Admin);
-        group.Delete("/{id}/waiting", Drop, new RouteDoc("Give up all alerts that wait; nothing of them starts") { Answer = typeof(DroppedAlerts) })
+        group.Delete("/{id}/waiting", Drop, new RouteDoc("Discard all queued alerts without starting their runs") { Answer = typeof(DroppedAlerts) })
             .WithMetadata(Access.Admin);
-        group.Delete("/{id}", Remove, new RouteDoc("Remove a hook with its deliveries; its runs go on")
+        group.Delete("/{id}", Remove, new RouteDoc("Delete a webhook and its deliveries. Its active runs continue")
         {
             Answer = typeof(Hook),
             Codes = ["version_conflict"],
@@ -173,7 +173,7 @@ internal sealed class HookRoutes(
         var actor = Caller.Of(context).Actor;
         if (!hooks.Of(actor.Tenant).TryGetValue(Named.NameOf(context), out var hook)) await Named.Missing(context, "hook");
         else if (await scope.CanReadAsync(actor, hook.Hook)) return hook.Hook;
-        else await scope.WriteRefusalAsync(context, $"Hook {hook.Name}");
+        else await scope.WriteRefusalAsync(context, $"Webhook {hook.Name}");
         return null;
     }
 

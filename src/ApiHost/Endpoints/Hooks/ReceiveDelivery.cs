@@ -34,14 +34,14 @@ internal sealed class ReceiveDelivery(
         if (hooks.Find(context.Request.RouteValues["id"] as string ?? "") is not { } hook)
         {
             audit.Unauthorized(context);
-            await ProblemAnswer.Write(context, "not_found", "There is no hook at this address.");
+            await ProblemAnswer.Write(context, "not_found", "No webhook exists at this URL.");
             return;
         }
 
         try
         {
             if (Interlocked.Increment(ref _atOnce) > MaxAtOnce)
-                await ProblemAnswer.Write(context, "overloaded", "Too many deliveries at once; deliver it again.");
+                await ProblemAnswer.Write(context, "overloaded", "Too many concurrent deliveries. Retry this delivery.");
             else await Receive(context, hook);
         }
         finally
@@ -90,7 +90,7 @@ internal sealed class ReceiveDelivery(
         var read = document is null ? null : AlertReader.Read(hook.Hook.Kind, document.RootElement, signature.SignedAt);
         if (read is not { Problem: null })
         {
-            await Refuse(context, "malformed_body", problem ?? $"The body is no delivery of {hook.Hook.Kind.WireName()}: {read!.Problem}.");
+            await Refuse(context, "malformed_body", problem ?? $"The body is not a valid {hook.Hook.Kind.WireName()} payload: {read!.Problem}.");
             return;
         }
 

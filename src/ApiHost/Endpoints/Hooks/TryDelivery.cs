@@ -23,7 +23,7 @@ internal sealed class TryDelivery(ReceiveDelivery deliveries, IGrainFactory grai
         var read = document is null ? null : AlertReader.Read(hook.Kind, document.RootElement, signedAt);
         if (read is not { Problem: null })
         {
-            problem ??= $"The body is no delivery of {WireNames<HookKind>.Name(hook.Kind)}: {read!.Problem}.";
+            problem ??= $"The body is not a valid {WireNames<HookKind>.Name(hook.Kind)} payload: {read!.Problem}.";
             await ProblemAnswer.Write(context, "malformed_body", problem);
             return;
         }
@@ -72,7 +72,8 @@ internal sealed class TryDelivery(ReceiveDelivery deliveries, IGrainFactory grai
         };
         if (reply.Problems.Length > 0 && !isBroken) return Refused(shown, reply.Problems[0]);
         return await sessions.LiveSession(hook.Tenant, run.TicketId, cancellationToken) is { } live
-            ? Refused(shown, Refusal.Of("ticket_busy", $"The ticket has the live run {live}; only that of the same alert would be joined."))
+            ? Refused(shown, Refusal.Of("ticket_busy",
+                $"The ticket already has an active run ({live}). An alert can join only a run that the same alert started."))
             : shown with { Outcome = AlertOutcome.Started };
     }
 

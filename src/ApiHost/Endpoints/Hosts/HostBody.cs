@@ -14,32 +14,35 @@ internal static class HostBody
     private const int MaxKeyText = 4096;
 
     private static readonly TableShape LabelShape =
-        new("What selectors match", new TextShape("", HostRules.MaxLabelWords), HostRules.MaxLabels, new TextShape("", HostRules.MaxLabelKey));
+        new("Labels that host selectors can match",
+            new TextShape("", HostRules.MaxLabelWords), HostRules.MaxLabels, new TextShape("", HostRules.MaxLabelKey));
 
     /// <summary>The host and the version that it replaces; what is wrong is noted in the body.</summary>
     public static (InventoryHost Host, long? Version) Read(string name, JsonBody body)
     {
         const int MaxId = Credential.MaxId;
-        var (keys, wrong) = HostRules.Keys(body.Names("host_keys", "Accepted host keys, each TYPE BASE64", HostRules.MaxHostKeys, MaxKeyText) ?? []);
+        var (keys, wrong) = HostRules.Keys(body.Names("host_keys",
+            "Trusted SSH host keys, each in the format TYPE BASE64", HostRules.MaxHostKeys, MaxKeyText) ?? []);
         foreach (var problem in wrong) body.Fail("host_keys", problem);
-        var address = body.Text("address", "Host name or IP address", HostRules.MaxAddress, required: true);
-        var user = body.Text("user", "Account that logs in", HostRules.MaxUser, required: true);
+        var address = body.Text("address", "Hostname or IP address", HostRules.MaxAddress, required: true);
+        var user = body.Text("user", "The SSH user", HostRules.MaxUser, required: true);
         var host = new InventoryHost
         {
             Name = name,
             Address = address ?? "",
-            Port = body.Integer("port", "TCP port; 22 when absent", 1, 65535) ?? 22,
+            Port = body.Integer("port", "The SSH port (default: 22)", 1, 65535) ?? 22,
             User = user ?? "",
-            Environment = body.OneOf<TargetEnvironment>("environment", "The one environment whose runs may act on it", required: true)
+            Environment = body.OneOf<TargetEnvironment>("environment",
+                "The host's environment. Only runs in this environment can use the host", required: true)
                 ?? TargetEnvironment.Dev,
-            JumpHost = body.Text("jump_host", "Host of the inventory to connect through", InventoryHost.MaxName),
-            KeyCredential = body.Text("key_credential", "Id of the credential that holds the private key", MaxId),
-            Certificate = body.Flag("certificate", "Whether steps log in by a certificate of the SSH CA and not by a stored key") ?? false,
+            JumpHost = body.Text("jump_host", "The inventory host to use as a jump host", InventoryHost.MaxName),
+            KeyCredential = body.Text("key_credential", "The ID of the credential that contains the SSH private key", MaxId),
+            Certificate = body.Flag("certificate", "Whether steps log in with a certificate from the SSH CA instead of a stored key") ?? false,
             LoginFrom = body.Text(
-                "login_from", "Addresses and networks from which such a certificate counts: 192.0.2.7,198.51.100.0/24; all when absent",
+                "login_from", "Source IP addresses and networks allowed to use the certificate, such as 192.0.2.7,198.51.100.0/24 (default: all)",
                 HostRules.MaxLoginFrom),
-            BecomeMethod = body.OneOf<BecomeMethod>("become_method", "How steps act as another account there; sudo when absent") ?? BecomeMethod.Sudo,
-            BecomeCredential = body.Text("become_credential", "Id of the credential with the password that sudo asks for", MaxId),
+            BecomeMethod = body.OneOf<BecomeMethod>("become_method", "The privilege escalation method (default: sudo)") ?? BecomeMethod.Sudo,
+            BecomeCredential = body.Text("become_credential", "The ID of the credential that contains the sudo password", MaxId),
             HostKeys = keys,
             Labels = Labels(body),
         };

@@ -15,7 +15,7 @@ internal sealed record HostFilter(TargetEnvironment? Environment, ImmutableArray
     {
         var label = query.Text("label");
         var labels = label is null ? [] : LabelTerm.ParseAll(label);
-        if (labels is null) query.Fail<string>("label", "must be conditions such as role=web, site=fra|ams");
+        if (labels is null) query.Fail<string>("label", "must be a list of label conditions such as role=web, site=fra|ams");
         return new(query.OneOf<TargetEnvironment>("environment"), labels ?? [], query.Text("source"), query.Text("text"), query.Flag("missing"));
     }
 

@@ -12,14 +12,15 @@ internal static class HostImportQuery
     /// <summary>The parameters, for the OpenAPI document.</summary>
     public static readonly ImmutableArray<Field> Fields =
     [
-        new("source", "Name of the source; its hosts that the file does not list are marked as missing", true),
-        new("format", "Format of the file; found by its content when absent", Schema: Field.OneOf(WireNames<HostFileFormat>.All)),
-        new("environment", "For hosts whose environment the file does not say", Schema: Field.OneOf(WireNames<TargetEnvironment>.All)),
-        new("environment_map", "What the file's own words for environments mean: test=staging, qa=staging"),
-        new("user", "For hosts whose user the file does not say"), new("key_credential", "For hosts that have no credential yet"),
-        new("adopt", "true: take over hosts of other sources and those added by hand", Schema: Field.Boolean),
-        new("allow_missing", "true: more than half of the source's hosts may go missing", Schema: Field.Boolean),
-        new("dry_run", "true: only say what would change", Schema: Field.Boolean),
+        new("source", "A name for the import source. Hosts from this source that are no longer in the file are marked as missing", true),
+        new("format", "The file format (default: detected from the content)", Schema: Field.OneOf(WireNames<HostFileFormat>.All)),
+        new("environment", "The environment for hosts that have none in the file", Schema: Field.OneOf(WireNames<TargetEnvironment>.All)),
+        new("environment_map", "Maps environment names in the file to Cavra environments, such as test=staging, qa=staging"),
+        new("user",
+            "The SSH user for hosts that have none in the file"), new("key_credential", "The SSH key credential for hosts that do not have one yet"),
+        new("adopt", "Set to true to take over hosts that were added manually or imported from another source", Schema: Field.Boolean),
+        new("allow_missing", "Set to true to allow more than half of the source's hosts to be marked as missing", Schema: Field.Boolean),
+        new("dry_run", "Set to true to report the changes without applying them", Schema: Field.Boolean),
     ];
 
     /// <summary>Reads the parameters; what is wrong is noted in the query.</summary>
@@ -29,7 +30,7 @@ internal static class HostImportQuery
         if (source is not { Length: > 0 and <= HostImportOptions.MaxSource } || source.Any(char.IsControl))
             query.Fail<string>("source", $"must be a name of 1 to {HostImportOptions.MaxSource} characters");
         var environments = EnvironmentWords.Parse(query.Text("environment_map"));
-        if (environments is null) query.Fail<string>("environment_map", "must look like test=staging, qa=staging");
+        if (environments is null) query.Fail<string>("environment_map", "must be a list of mappings such as test=staging, qa=staging");
         var options = new HostImportOptions(source ?? "")
         {
             Environments = environments ?? EnvironmentWords.Common,

@@ -16,44 +16,48 @@ namespace Cavra.Actors.ApiHost.Endpoints.Hosts;
 /// <summary>The host inventory (docs/guides/hosts.md): who may read runs may read it, and admins change it.</summary>
 internal sealed class HostRoutes(IRegistryDirectory<InventoryHost> directory, HostEditor editor, IHostHistory history, EnvironmentScope scope)
 {
-    private static readonly Field Environment = new("environment", "Of one environment", Schema: Field.OneOf(WireNames<TargetEnvironment>.All));
+    private static readonly Field Environment = new("environment", "Filter by environment", Schema: Field.OneOf(WireNames<TargetEnvironment>.All));
 
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/hosts").WithMetadata(Access.Read);
         group.GuardVersions(VersionOf);
-        group.Get("", List, new RouteDoc("The tenant's hosts, in the order of their names")
+        group.Get("", List, new RouteDoc("List hosts, sorted by name")
         {
             Answer = typeof(Page<InventoryHost>),
             Query =
             [
-                Environment, new("label", "Conditions that must all fit: role=web, site=fra|ams"), new("source", "Imported from this source"),
-                new("text", "Part of the name or the address"),
-                new("missing", "true: only hosts that their source no longer lists", Schema: Field.Boolean),
+                Environment, new("label",
+                    "Label conditions that must all match, such as role=web, site=fra|ams"), new("source", "Filter by import source"),
+                new("text", "Search host names and addresses for this text"),
+                new("missing", "Set to true to list only hosts that are missing from their import source", Schema: Field.Boolean),
                 .. Field.Page,
             ],
         });
-        routes.Get("/api/v1/host-selection", Select, new RouteDoc("The hosts that a selector would fit in an environment, or why it fits none")
+        routes.Get("/api/v1/host-selection", Select, new RouteDoc(
+            "List the hosts that a selector matches in an environment, or explain why none match")
         {
             Answer = typeof(HostSelectionAnswer),
-            Query = [new("selector", "As in a runbook: web-1, web-2; role=web, site=fra; web-*; all", true), Environment with { Required = true }],
+            Query = [new("selector", "A host selector in runbook syntax. Examples: web-1, web-2; role=web, site=fra; web-*; all",
+                true), Environment with { Required = true }],
         }).WithMetadata(Access.Read);
-        group.Get("/{id}", Show, new RouteDoc("A host") { Answer = typeof(InventoryHost) });
-        group.Get("/{id}/history", History, new RouteDoc("What steps did on a host in the last 30 days, newest first; also of a host that was removed")
+        group.Get("/{id}", Show, new RouteDoc("Get a host") { Answer = typeof(InventoryHost) });
+        group.Get("/{id}/history", History, new RouteDoc(
+            "List the steps that ran on a host in the last 30 days, newest first. This also works for deleted hosts")
         {
             Answer = typeof(Page<HostStep>),
-            Query = [new("failed", "true: only what failed there", Schema: Field.Boolean), .. Field.Page],
+            Query = [new("failed", "Set to true to list only steps that failed on the host", Schema: Field.Boolean), .. Field.Page],
         });
-        group.Put("/{id}", Put, new RouteDoc("Add or replace a host")
+        group.Put("/{id}", Put, new RouteDoc("Create or replace a host")
         {
             Answer = typeof(InventoryHost),
             Body = new("HostRequest", static body => HostBody.Read("", body)),
             Codes = ["version_conflict", "jump_host_invalid", "inventory_full", "unknown_credential", "credential_scope"],
         }).WithMetadata(Access.Admin);
-        group.Delete("/{id}", Remove, new RouteDoc("Remove a host") { Answer = typeof(InventoryHost), Codes = ["host_in_use", "version_conflict"] })
+        group.Delete("/{id}", Remove, new RouteDoc("Delete a host") { Answer = typeof(InventoryHost), Codes = ["host_in_use", "version_conflict"] })
             .WithMetadata(Access.Admin);
-        group.Post("/import", Import, new RouteDoc("Import a file: all of its hosts in one transaction, or none")
+        group.Post("/import", Import, new RouteDoc("Import hosts from a file in a single transaction")
         {
             Answer = typeof(HostImportAnswer),
             BodyTypes = ["application/octet-stream"],
@@ -99,7 +103,7 @@ internal sealed class HostRoutes(IRegistryDirectory<InventoryHost> directory, Ho
         var actor = Caller.Of(context).Actor;
         if (Find(context) is null && (await history.Read(actor.Tenant, Named.NameOf(context), false, 1, null, context.RequestAborted)).Items.IsEmpty)
         {
-            await ProblemAnswer.Write(context, "not_found", "There is no such host.");
+            await ProblemAnswer.Write(context, "not_found", "The host was not found.");
             return;
         }
 

@@ -16,11 +16,11 @@ internal sealed class InputFileRoutes(IInputFileStore files)
             .Post(
                 "/api/v1/input-files",
                 Store,
-                new RouteDoc("Store a file for an input of type file; the answer is the input's value")
+                new RouteDoc("Upload a file for a file input. Use the response as the input's value")
                 {
                     Answer = typeof(InputFileAnswer),
                     BodyTypes = ["application/octet-stream"],
-                    Query = [new("name", "Its name", true)],
+                    Query = [new("name", "The file name", true)],
                     Codes = ["file_too_large", "files_full"],
                 }
             )
@@ -30,7 +30,8 @@ internal sealed class InputFileRoutes(IInputFileStore files)
     {
         var query = new Query(context);
         var name = query.Text("name") ?? "";
-        if (!InputFile.IsName(name)) query.Fail<string>("name", $"must be a file name of at most {InputFile.MaxName} characters, without folders");
+        if (!InputFile.IsName(name)) query.Fail<string>("name",
+            $"must be a file name of at most {InputFile.MaxName} characters, without a directory");
         if (!await query.IsGood() || await FileBody.Read(context, InputFile.MaxBytes, "file_too_large") is not { } bytes) return;
         var digest = Convert.ToHexStringLower(SHA256.HashData(bytes));
         if (await files.Save(Caller.Of(context).Actor.Tenant, digest, bytes, context.RequestAborted))
@@ -39,7 +40,7 @@ internal sealed class InputFileRoutes(IInputFileStore files)
             await ProblemAnswer.Write(
                 context,
                 "files_full",
-                "The stored files take all the room that they may. Each goes 30 days after its last use."
+                "The storage limit for input files has been reached. Files are deleted 30 days after their last use."
             );
     }
 }

@@ -43,13 +43,13 @@ internal sealed class CommandRoutes(
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        Map(routes.MapGroup("/api/v1/investigations/{id}/commands"), OfInvestigation, "of an investigation");
-        Map(routes.MapGroup("/api/v1/executions/{id}/commands"), OfRun, "that looks at what a paused run holds");
+        Map(routes.MapGroup("/api/v1/investigations/{id}/commands"), OfInvestigation, "in an investigation");
+        Map(routes.MapGroup("/api/v1/executions/{id}/commands"), OfRun, "on the hosts of a paused run");
     }
 
     private void Map(IEndpointRouteBuilder group, Func<HttpContext, bool, ValueTask<Parent?>> find, string what)
     {
-        group.Post("", context => Start(context, find), new RouteDoc($"Run a command {what}, or a runbook in its place")
+        group.Post("", context => Start(context, find), new RouteDoc($"Run a command or runbook {what}")
         {
             Status = 201,
             Answer = typeof(SessionView),
@@ -58,7 +58,8 @@ internal sealed class CommandRoutes(
             Codes = [.. Codes],
             Idempotent = true,
         }).WithMetadata(Access.Operator);
-        group.Post("/preview", context => Preview(context, find), new RouteDoc($"What a command {what} would do, and who must agree; nothing is made")
+        group.Post("/preview", context => Preview(context, find), new RouteDoc(
+            $"Preview a command {what}. Returns the plan and required approvals without running anything")
         {
             Answer = typeof(PreviewSheet),
             Body = new("CommandOfHandPreview", static body => Read(body)),
@@ -69,14 +70,15 @@ internal sealed class CommandRoutes(
 
     private static Request Read(JsonBody body)
     {
-        var then = body.Objects("then", "Commands that run after it in the same run; one decision covers all", Following);
+        var then = body.Objects("then", "Additional commands to run afterward in the same run. One approval covers all of them", Following);
         var command = Command(body) with { Then = then };
         if (command.Then.Length >= AdHocCommand.MostTogether) body.Fail("then", $"must have at most {AdHocCommand.MostTogether - 1} items");
-        var runbook = body.Name("runbook_id", "A stored runbook, in place of a command", MaxName);
-        if (string.IsNullOrWhiteSpace(command.Text) == runbook is null) body.Fail("command", "is required, or else runbook_id, and not both");
+        var runbook = body.Name("runbook_id", "The ID of a saved runbook to run instead of a command", MaxName);
+        if (string.IsNullOrWhiteSpace(command.Text) == runbook is null) body.Fail("command",
+            "is required unless runbook_id is set, and cannot be combined with it");
         return new(
             runbook is null ? command : null, runbook, PlanFields.Inputs(body),
-            body.MaskedText("reason", "Why; approvers see it", SessionOrigin.MaxReason), IdempotencyKey.In(body));
+            body.MaskedText("reason", "The reason for the command (shown to approvers)", SessionOrigin.MaxReason), IdempotencyKey.In(body));
     }
 
     private static AdHocCommand Following(JsonBody body)
@@ -88,15 +90,15 @@ internal sealed class CommandRoutes(
 
     private static AdHocCommand Command(JsonBody body)
     {
-        var command = new AdHocCommand(body.Text("command", "What runs, as it is typed in a shell", AdHocCommand.MaxText) ?? "")
+        var command = new AdHocCommand(body.Text("command", "The shell command to run", AdHocCommand.MaxText) ?? "")
         {
-            Hosts = [.. body.Names("hosts", "Hosts or selectors of the inventory; a private sandbox on a worker when absent", MaxHosts, MaxName) ?? []],
-            Become = body.Name("become", "The account that it becomes there", MaxName),
-            Timeout = body.Name("timeout", "Its time limit; 5m when absent", MaxName),
-            Rollback = body.Text("rollback", "What undoes it, as it is typed in a shell", AdHocCommand.MaxText),
-            NoRollback = body.MaskedText("no_rollback", "Why nothing undoes it", SessionOrigin.MaxReason),
+            Hosts = [.. body.Names("hosts", "Inventory hosts or selectors (default: a private sandbox on a worker)", MaxHosts, MaxName) ?? []],
+            Become = body.Name("become", "The user to run the command as", MaxName),
+            Timeout = body.Name("timeout", "The command timeout (default: 5m)", MaxName),
+            Rollback = body.Text("rollback", "The shell command that rolls back the change", AdHocCommand.MaxText),
+            NoRollback = body.MaskedText("no_rollback", "The reason why the change cannot be rolled back", SessionOrigin.MaxReason),
         };
-        if (command is { Rollback: not null, NoRollback: not null }) body.Fail("no_rollback", "cannot be given with a rollback");
+        if (command is { Rollback: not null, NoRollback: not null }) body.Fail("no_rollback", "cannot be combined with a rollback");
         return command;
     }
 

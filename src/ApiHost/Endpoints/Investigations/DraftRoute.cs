@@ -13,7 +13,7 @@ internal sealed class DraftRoute(OwnInvestigation own, RunbookDraftWriter writer
         .MapGroup("/api/v1/investigations/{id}/draft")
         .WithMetadata(Access.Read)
         .Get("", Handle, new RouteDoc(
-            $"A page of Markdown with the commands that worked, the newest {RunbookDraftWriter.MaxCommands} at most: the draft of a runbook")
+            $"Generate a draft Markdown runbook from up to {RunbookDraftWriter.MaxCommands} of the most recent successful commands")
         {
             AnswerType = "text/markdown",
         });

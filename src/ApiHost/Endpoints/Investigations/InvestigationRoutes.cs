@@ -30,12 +30,12 @@ internal sealed class InvestigationRoutes(
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/investigations").WithMetadata(Access.Read);
-        group.Get("", List, new RouteDoc("Investigations, newest first")
+        group.Get("", List, new RouteDoc("List investigations, newest first")
         {
             Answer = typeof(Page<Investigation>),
-            Query = [new("ticket_id", "Only of this ticket"), new("state", "Only these", Schema: Field.OneOf("open, closed")), .. Field.Page],
+            Query = [new("ticket_id", "Filter by ticket ID"), new("state", "Filter by state", Schema: Field.OneOf("open, closed")), .. Field.Page],
         });
-        group.Post("", Open, new RouteDoc("Look into a ticket: opens an investigation, or takes part in the open one")
+        group.Post("", Open, new RouteDoc("Open an investigation for a ticket, or join the one that is already open")
         {
             Status = 201,
             Answer = typeof(Investigation),
@@ -43,8 +43,9 @@ internal sealed class InvestigationRoutes(
             BodyExample = """{"ticket_id":"INC-204","environment_profile":"prod-standard","reason":"checkout is slow"}""",
             Codes = ["cluster_upgrading"],
         }).WithMetadata(Access.Operator);
-        group.Get("/{id}", Get, new RouteDoc("An investigation with its page") { Answer = typeof(Investigation) });
-        group.Get("/{id}/findings", Findings, new RouteDoc("What its page has for people: commands, with what must be known first, and what is done by hand")
+        group.Get("/{id}", Get, new RouteDoc("Get an investigation and its Markdown runbook") { Answer = typeof(Investigation) });
+        group.Get("/{id}/findings", Findings, new RouteDoc(
+            "List the commands, required inputs and manual steps in an investigation's Markdown runbook")
         {
             Answer = typeof(Page<PageFinding>),
         });
@@ -55,21 +56,23 @@ internal sealed class InvestigationRoutes(
             BodyExample = """{"outcome":"old logs compressed"}""",
             Codes = ["investigation_closed", "commands_running"],
         }).WithMetadata(Access.Operator);
-        group.Get("/{id}/evidence", Evidence, new RouteDoc("Signed evidence of an investigation: the bundles of all of its commands in one file")
+        group.Get("/{id}/evidence", Evidence, new RouteDoc("Download signed evidence for all commands in an investigation")
         {
             AnswerType = "application/zip",
         }).WithMetadata(Access.Evidence);
     }
 
     private static InvestigationRequest Read(JsonBody body) => new(
-        body.Name("ticket_id", "The ticket", MaxTicket, required: true) ?? "",
-        body.OneOf<EnvironmentProfile>("environment_profile", "Where and how strictly commands run; needed to open one"),
-        body.MaskedText("reason", "What is wrong", Investigation.MaxReason),
-        body.Mask(body.Name("page_name", "The name of the page", Investigation.MaxPageName), Investigation.MaxPageName),
-        body.MaskedText("page", "A page of Markdown to work with. Nothing of it runs by itself; secrets that the redaction rules know are masked",
+        body.Name("ticket_id", "The ticket ID", MaxTicket, required: true) ?? "",
+        body.OneOf<EnvironmentProfile>("environment_profile", "The environment profile for commands. Required to open an investigation"),
+        body.MaskedText("reason", "A description of the problem", Investigation.MaxReason),
+        body.Mask(body.Name("page_name", "The name of the Markdown runbook", Investigation.MaxPageName), Investigation.MaxPageName),
+        body.MaskedText("page",
+            "A Markdown runbook to work from. Its commands never run automatically. Secrets that match a redaction rule are masked",
             Investigation.MaxPage));
 
-    private static string Outcome(JsonBody body) => body.MaskedText("outcome", "What came of it", Investigation.MaxReason, required: true) ?? "";
+    private static string Outcome(JsonBody body) => body.MaskedText("outcome",
+        "The outcome of the investigation", Investigation.MaxReason, required: true) ?? "";
 
     private async Task List(HttpContext context)
     {

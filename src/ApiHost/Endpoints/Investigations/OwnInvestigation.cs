@@ -15,7 +15,7 @@ internal sealed class OwnInvestigation(IInvestigations investigations, Investiga
         var isNumber = long.TryParse(context.Request.RouteValues["id"] as string, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && id > 0;
         if (!isNumber || await investigations.Find(actor.Tenant, new(id), context.RequestAborted) is not { } found)
         {
-            await ProblemAnswer.Write(context, "not_found", "There is no such investigation.");
+            await ProblemAnswer.Write(context, "not_found", "The investigation was not found.");
             return null;
         }
 

@@ -17,13 +17,13 @@ internal sealed class NotificationRoutes(INotificationLog log, IdempotentRequest
         group.Get(
             "",
             List,
-            new RouteDoc("Notifications to connectors, newest first")
+            new RouteDoc("List notifications sent to connectors, newest first")
             {
                 Answer = typeof(Page<NotificationView>),
                 Query =
                 [
-                    new("state", "Which ones; all when absent", Schema: Field.OneOf("pending, delivered, dead, all")),
-                    new("connector", "Only to this connector"),
+                    new("state", "Filter by state (default: all)", Schema: Field.OneOf("pending, delivered, dead, all")),
+                    new("connector", "Filter by connector"),
                     .. Field.Page,
                 ],
             }
@@ -31,7 +31,7 @@ internal sealed class NotificationRoutes(INotificationLog log, IdempotentRequest
         group.Post(
             "/{id}/resend",
             Resend,
-            new RouteDoc("Send a notification again, whatever became of it")
+            new RouteDoc("Resend a notification, regardless of its state")
             {
                 Answer = typeof(NotificationView),
                 Body = BodyDoc.Empty,
@@ -89,5 +89,5 @@ internal sealed class NotificationRoutes(INotificationLog log, IdempotentRequest
         });
     }
 
-    private static Task Missing(HttpContext context) => ProblemAnswer.Write(context, "not_found", "There is no such notification.");
+    private static Task Missing(HttpContext context) => ProblemAnswer.Write(context, "not_found", "The notification was not found.");
 }

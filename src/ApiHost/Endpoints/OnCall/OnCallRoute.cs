@@ -12,7 +12,7 @@ internal sealed class OnCallRoute(IOnCallSchedules schedules)
     /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) =>
         routes.MapGroup("/api/v1/on-call").WithMetadata(Access.Read)
-            .Get("", Handle, new RouteDoc("Schedules with who is on call now") { Answer = typeof(Page<OnCallNow>) });
+            .Get("", Handle, new RouteDoc("List on-call schedules and who is currently on call") { Answer = typeof(Page<OnCallNow>) });
 
     private async Task Handle(HttpContext context)
     {

@@ -21,7 +21,7 @@ internal sealed class Backout(BackoutService service, IdempotentRequests request
             .Post(
                 "/backout",
                 Handle,
-                new RouteDoc("Back out of worker orchestration")
+                new RouteDoc("Turn off worker orchestration and cancel or drain active runs")
                 {
                     Body = new("BackoutRequest", static body => Asked(body)),
                     BodyExample = """{"reason":"faulty worker release"}""",
@@ -55,6 +55,6 @@ internal sealed class Backout(BackoutService service, IdempotentRequests request
     }
 
     private static (string Reason, string Mode) Asked(JsonBody body) => (
-        body.MaskedText("reason", "Why", 2000, required: true) ?? "",
-        body.Word("mode", "cancel ends live sessions, drain lets them finish; cancel when absent", "cancel", "drain") ?? "cancel");
+        body.MaskedText("reason", "The reason", 2000, required: true) ?? "",
+        body.Word("mode", "'cancel' stops active runs and 'drain' lets them finish (default: cancel)", "cancel", "drain") ?? "cancel");
 }

@@ -13,7 +13,7 @@ internal sealed class ClusterRoute(IClusterFormat format)
         routes
             .MapGroup("/api/v1/cluster")
             .WithMetadata(Access.Admin)
-            .Get("", Handle, new RouteDoc("Hosts and workers with their release, and the format level that all of them know")
+            .Get("", Handle, new RouteDoc("List servers and workers with their releases, and the format level that all of them support")
             {
                 Answer = typeof(ClusterStatus),
             });
@@ -26,6 +26,6 @@ internal sealed class ClusterRoute(IClusterFormat format)
         await Answer.Json(context, StatusCodes.Status200OK, new ClusterStatus(
             format.Level,
             FormatLevel.Newest,
-            [.. members.Select(m => m.Tenants.IsEmpty || m.Tenants.Contains(tenant) ? m : m with { Name = "of another tenant" })]));
+            [.. members.Select(m => m.Tenants.IsEmpty || m.Tenants.Contains(tenant) ? m : m with { Name = "(another tenant)" })]));
     }
 }

@@ -13,12 +13,12 @@ internal sealed class FlagRoutes(IGrainFactory grains)
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/feature-flags").WithMetadata(Access.Read);
-        group.Get("", List, new RouteDoc("The flags as the tenant sees them") { Answer = typeof(Page<FeatureFlagView>), Query = Field.Page });
+        group.Get("", List, new RouteDoc("List the tenant's effective feature flags") { Answer = typeof(Page<FeatureFlagView>), Query = Field.Page });
         group
             .Put(
                 "/{name}",
                 Set,
-                new RouteDoc("Set a flag for the tenant, or for all")
+                new RouteDoc("Set a feature flag for one tenant or all tenants")
                 {
                     Answer = typeof(FeatureFlagView),
                     Body = new("FlagRequest", static body => Change(body)),
@@ -48,7 +48,7 @@ internal sealed class FlagRoutes(IGrainFactory grains)
     }
 
     private static (bool? Enabled, string? Scope, string Reason) Change(JsonBody body) => (
-        body.Flag("enabled", "On or off", required: true),
-        body.Word("scope", "For whom; tenant when absent", "global", "tenant"),
-        body.MaskedText("reason", "Why", 2000) ?? "");
+        body.Flag("enabled", "Whether the flag is enabled", required: true),
+        body.Word("scope", "The scope of the change (default: tenant)", "global", "tenant"),
+        body.MaskedText("reason", "The reason", 2000) ?? "");
 }

@@ -19,12 +19,14 @@ internal sealed class PeopleRoutes(ISubjectDirectory directory, ApiSettings sett
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.Get("/api/v1/people", List, new RouteDoc("People with their roles, by name: those who are configured or called within the last 30 days")
+        routes.Get("/api/v1/people", List, new RouteDoc(
+            "List users and their roles, sorted by name. Includes configured users and users who were active in the last 30 days")
         {
             Answer = typeof(Page<Person>),
-            Query = [new("text", "Only with this text in name, role or group"), .. Field.Page],
+            Query = [new("text", "Search names, roles and groups for this text"), .. Field.Page],
         }).WithMetadata(Access.Read);
-        routes.Get("/api/v1/executions/{id}/people", OfRun, new RouteDoc("What each person may do on a run now, and what the others lack")
+        routes.Get("/api/v1/executions/{id}/people", OfRun, new RouteDoc(
+            "List what each user can do on a run, and which permissions they are missing")
         {
             Answer = typeof(RunPeople),
         }).WithMetadata(Access.Read);
@@ -85,7 +87,7 @@ internal sealed class PeopleRoutes(ISubjectDirectory directory, ApiSettings sett
             MayDecide = open is null ? null : obstacle is null,
             Lacks =
             [
-                .. maySteer ? [] : new[] { "to steer it: the role operator" },
+                .. maySteer ? [] : new[] { "to control the run: the operator role" },
                 .. obstacle is null ? [] : new[] { "to decide: " + Words(obstacle, open!, subject.Name) },
             ],
         };
@@ -93,11 +95,11 @@ internal sealed class PeopleRoutes(ISubjectDirectory directory, ApiSettings sett
 
     private static string Words(string obstacle, OpenApproval open, string person) => obstacle switch
     {
-        "forbidden" => "the role approver",
+        "forbidden" => "the approver role",
         "self_approval" when Eligibility.HasSuppliedValue(open, person) => "a different person, because the step depends on this person's answer",
-        "self_approval" => "another person than the one who asked",
-        "already_voted" => "nothing, the vote is given",
-        _ => $"a role or group that is asked for: {open.Quorum}",
+        "self_approval" => "a different person (requesters cannot approve their own runs)",
+        "already_voted" => "nothing (already voted)",
+        _ => $"one of the required roles or groups: {open.Quorum}",
     };
 
     /// <summary>An open approval of a session's view, as the rules of votes want it.</summary>

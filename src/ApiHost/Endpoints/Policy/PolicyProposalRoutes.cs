@@ -19,12 +19,12 @@ internal sealed class PolicyProposalRoutes(IPolicyProposals proposals, PolicyPro
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/policy/proposals").WithMetadata(Access.Oversight);
-        group.Get("", List, new RouteDoc("Proposed changes of policy without their texts, the newest first")
+        group.Get("", List, new RouteDoc("List policy proposals without their text, newest first")
         {
             Answer = typeof(Page<PolicyProposal>),
-            Query = [new("state", "Only in this state", Schema: Field.OneOf(WireNames<ProposalState>.All)), .. Field.Page],
+            Query = [new("state", "Filter by state", Schema: Field.OneOf(WireNames<ProposalState>.All)), .. Field.Page],
         });
-        group.Get("/{id}", Show, new RouteDoc("A proposed change of policy: its text, and the one that it replaces")
+        group.Get("/{id}", Show, new RouteDoc("Get a policy proposal, including the proposed text and the text that it replaces")
         {
             Answer = typeof(PolicyProposal),
         });
@@ -32,7 +32,7 @@ internal sealed class PolicyProposalRoutes(IPolicyProposals proposals, PolicyPro
             .Post(
                 "",
                 Propose,
-                new RouteDoc("Propose a policy to the other admins; the one in force stays until one of them accepts it")
+                new RouteDoc("Propose a policy change. The active policy applies until another admin accepts the proposal")
                 {
                     Status = 201,
                     Answer = typeof(PolicyProposal),
@@ -43,10 +43,11 @@ internal sealed class PolicyProposalRoutes(IPolicyProposals proposals, PolicyPro
             )
             .WithMetadata(Access.Admin);
         group
-            .Post("/{id}/accept", c => Decide(c, ProposalState.Accepted), Decision("Bring a proposed policy into force on every host", "policy_changed"))
+            .Post("/{id}/accept", c => Decide(c, ProposalState.Accepted), Decision(
+                "Accept a policy proposal and activate it on all servers", "policy_changed"))
             .WithMetadata(Access.AdminInPerson);
         group
-            .Post("/{id}/decline", c => Decide(c, ProposalState.Declined), Decision("Put a proposed policy aside; also one's own"))
+            .Post("/{id}/decline", c => Decide(c, ProposalState.Declined), Decision("Decline or withdraw a policy proposal"))
             .WithMetadata(Access.Admin);
     }
 
@@ -59,10 +60,10 @@ internal sealed class PolicyProposalRoutes(IPolicyProposals proposals, PolicyPro
     };
 
     private static (string Data, string Reason) Proposed(JsonBody body) => (
-        body.Text("data", "The policy's text", PolicyData.MaxBytes, required: true) ?? "",
-        body.MaskedText("reason", "Why it is needed", MaxReason, required: true) ?? "");
+        body.Text("data", "The policy, in YAML", PolicyData.MaxBytes, required: true) ?? "",
+        body.MaskedText("reason", "The reason for the change", MaxReason, required: true) ?? "");
 
-    private static string? Notes(JsonBody body) => body.MaskedText("notes", "What the proposer should know", MaxReason);
+    private static string? Notes(JsonBody body) => body.MaskedText("notes", "A comment for the proposer", MaxReason);
 
     private async Task List(HttpContext context)
     {
@@ -102,7 +103,7 @@ internal sealed class PolicyProposalRoutes(IPolicyProposals proposals, PolicyPro
     {
         var id = context.Request.RouteValues["id"] as string ?? "";
         var proposal = await proposals.Find(Caller.Of(context).Actor.Tenant, id, context.RequestAborted);
-        if (proposal is null) await ProblemAnswer.Write(context, "not_found", "There is no such proposal.");
+        if (proposal is null) await ProblemAnswer.Write(context, "not_found", "The proposal was not found.");
         return proposal;
     }
 }

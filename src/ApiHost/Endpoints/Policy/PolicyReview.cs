@@ -11,7 +11,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Policy;
 internal sealed class PolicyReview(ISubjectDirectory subjects, IOnCallSchedules onCall)
 {
     /// <summary>How answers name a text that is not in force.</summary>
-    private const string Source = "the tried file";
+    private const string Source = "the policy under test";
 
     /// <summary>The data, and what is to be said of them; null when they cannot be used.</summary>
     public (PolicyData? Data, PolicyCheck Check) Of(TenantId tenant, string text)

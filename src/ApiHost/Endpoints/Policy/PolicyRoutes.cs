@@ -16,12 +16,12 @@ internal sealed class PolicyRoutes(PolicyDataSource policy, IRegistryDirectory<A
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/policy").WithMetadata(Access.Oversight);
-        group.Get("", Show, new RouteDoc("The policy in force, and how it is changed") { Answer = typeof(PolicyInForce) });
+        group.Get("", Show, new RouteDoc("Get the active policy and how it is managed") { Answer = typeof(PolicyInForce) });
         group
             .Post(
                 "/check",
                 Check,
-                new RouteDoc("What is wrong with a policy's text, and what is probably not meant. Nothing is stored")
+                new RouteDoc("Validate a policy and return errors and warnings. Nothing is saved")
                 {
                     Answer = typeof(PolicyCheck),
                     Body = new("PolicyText", static body => Text(body)),
@@ -31,7 +31,7 @@ internal sealed class PolicyRoutes(PolicyDataSource policy, IRegistryDirectory<A
             .WithMetadata(Access.Admin);
     }
 
-    private static string Text(JsonBody body) => body.Text("data", "The policy's text", PolicyData.MaxBytes, required: true) ?? "";
+    private static string Text(JsonBody body) => body.Text("data", "The policy, in YAML", PolicyData.MaxBytes, required: true) ?? "";
 
     private async Task Show(HttpContext context)
     {

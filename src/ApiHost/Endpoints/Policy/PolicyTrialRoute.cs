@@ -15,7 +15,7 @@ internal sealed class PolicyTrialRoute(PolicyTrialRunner runner)
         routes
             .MapGroup("/api/v1/policy/trials")
             .WithMetadata(Access.Admin)
-            .Post("", Try, new RouteDoc("Judge past runs by a policy file and by the one in force, and say what would be different")
+            .Post("", Try, new RouteDoc("Simulate a policy against past runs and compare the results with the active policy")
             {
                 Answer = typeof(PolicyTrialReport),
                 Body = new("PolicyTrial", static body => Asked(body)),
@@ -23,8 +23,8 @@ internal sealed class PolicyTrialRoute(PolicyTrialRunner runner)
             });
 
     private static (string Data, DateTimeOffset? Since) Asked(JsonBody body) => (
-        body.Text("data", "The policy file's text", PolicyData.MaxBytes, required: true) ?? "",
-        body.Moment("since", "Runs requested since then; those of 90 days when absent"));
+        body.Text("data", "The policy to simulate, in YAML", PolicyData.MaxBytes, required: true) ?? "",
+        body.Moment("since", "Include runs requested since this time (default: the last 90 days)"));
 
     private async Task Try(HttpContext context)
     {

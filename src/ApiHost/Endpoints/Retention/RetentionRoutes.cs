@@ -14,10 +14,10 @@ internal sealed class RetentionRoutes(IRetentionStore store, RetentionService se
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/retention").WithMetadata(Access.Oversight);
-        group.Get("", Status, new RouteDoc("When old runs are cut, and how far that has come") { Answer = typeof(RetentionStatusView) });
-        group.Get("/plan", Plan, new RouteDoc("What the next sweep would remove; nothing is") { Answer = typeof(Page<RetentionPlanView>) });
-        group.Get("/holds", Holds, new RouteDoc("Legal holds") { Answer = typeof(Page<RetentionHold>), Query = Field.Page });
-        group.Post("/holds", Hold, new RouteDoc("Keep a run, or all runs of a ticket, until the hold is lifted")
+        group.Get("", Status, new RouteDoc("Get the retention settings and cleanup progress") { Answer = typeof(RetentionStatusView) });
+        group.Get("/plan", Plan, new RouteDoc("Preview what the next retention sweep would delete") { Answer = typeof(Page<RetentionPlanView>) });
+        group.Get("/holds", Holds, new RouteDoc("List legal holds") { Answer = typeof(Page<RetentionHold>), Query = Field.Page });
+        group.Post("/holds", Hold, new RouteDoc("Place a legal hold on a run or on all runs for a ticket")
         {
             Status = 201,
             Answer = typeof(RetentionHold),
@@ -25,7 +25,8 @@ internal sealed class RetentionRoutes(IRetentionStore store, RetentionService se
             BodyExample = """{"ticket":"INC-4711","reason":"litigation hold 2026-14"}""",
             Codes = ["already_held"],
         }).WithMetadata(Access.Admin);
-        group.Delete("/holds/{id}", Lift, new RouteDoc("Lift a hold; the id is run:7 or ticket:INC-4711") { Answer = typeof(RetentionHold) })
+        group.Delete("/holds/{id}", Lift, new RouteDoc(
+            "Release a legal hold. The ID has the form run:7 or ticket:INC-4711") { Answer = typeof(RetentionHold) })
             .WithMetadata(Access.Admin);
     }
 
@@ -56,9 +57,10 @@ internal sealed class RetentionRoutes(IRetentionStore store, RetentionService se
 
     private static (int? Run, string? Ticket, string Reason) Held(JsonBody body)
     {
-        var (run, ticket) = (body.Integer("run", "The run", 1, int.MaxValue), body.Name("ticket", "The ticket; one of the two", 200));
-        var reason = body.MaskedText("reason", "Why", 2000, required: true) ?? "";
-        if (run is null == ticket is null) body.Fail("run", "give either run or ticket");
+        var (run, ticket) = (body.Integer("run", "The run ID", 1, int.MaxValue), body.Name("ticket",
+            "The ticket ID. Specify either run or ticket", 200));
+        var reason = body.MaskedText("reason", "The reason", 2000, required: true) ?? "";
+        if (run is null == ticket is null) body.Fail("run", "specify either run or ticket");
         return (run, ticket, reason);
     }
 

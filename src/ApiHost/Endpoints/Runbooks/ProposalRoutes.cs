@@ -25,17 +25,17 @@ internal sealed class ProposalRoutes(IGrainFactory grains, IRunbookProposals pro
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/runbook-proposals").WithMetadata(Access.Read);
-        group.Get("", List, new RouteDoc("Proposed runbooks, the newest first")
+        group.Get("", List, new RouteDoc("List runbook proposals, newest first")
         {
             Answer = typeof(Page<RunbookProposal>),
-            Query = [new("state", "Only in this state", Schema: Field.OneOf(WireNames<ProposalState>.All)), .. Field.Page],
+            Query = [new("state", "Filter by state", Schema: Field.OneOf(WireNames<ProposalState>.All)), .. Field.Page],
         });
-        group.Get("/{id}", Show, new RouteDoc("A proposed runbook") { Answer = typeof(RunbookProposal) });
+        group.Get("/{id}", Show, new RouteDoc("Get a runbook proposal") { Answer = typeof(RunbookProposal) });
         group
             .Post(
                 "",
                 Propose,
-                new RouteDoc("Propose a runbook, or a new version of one, to the admins")
+                new RouteDoc("Propose a new runbook or runbook version for admin review")
                 {
                     Status = 201,
                     Answer = typeof(RunbookProposal),
@@ -46,9 +46,9 @@ internal sealed class ProposalRoutes(IGrainFactory grains, IRunbookProposals pro
             )
             .WithMetadata(Access.Operator);
         group
-            .Post("/{id}/accept", c => Decide(c, ProposalState.Accepted), Decision("Store a proposed runbook as its newest version"))
+            .Post("/{id}/accept", c => Decide(c, ProposalState.Accepted), Decision("Accept a runbook proposal and save it as the latest version"))
             .WithMetadata(Access.Admin);
-        group.Post("/{id}/decline", c => Decide(c, ProposalState.Declined), Decision("Put a proposed runbook aside")).WithMetadata(Access.Admin);
+        group.Post("/{id}/decline", c => Decide(c, ProposalState.Declined), Decision("Decline a runbook proposal")).WithMetadata(Access.Admin);
     }
 
     private static RouteDoc Decision(string summary) => new(summary)
@@ -84,14 +84,14 @@ internal sealed class ProposalRoutes(IGrainFactory grains, IRunbookProposals pro
     private static RunbookProposal Proposed(JsonBody body) => new()
     {
         ProposalId = "prop-" + RandomNumberGenerator.GetHexString(12, lowercase: true),
-        RunbookId = body.Name("runbook_id", "Its id", 200, required: true) ?? "",
-        Source = body.Text("source", "Its text, in YAML", RunbookProposal.MaxSource, required: true) ?? "",
-        Reason = body.MaskedText("reason", "Why it is needed", MaxReason, required: true) ?? "",
+        RunbookId = body.Name("runbook_id", "The runbook ID", 200, required: true) ?? "",
+        Source = body.Text("source", "The runbook source, in YAML", RunbookProposal.MaxSource, required: true) ?? "",
+        Reason = body.MaskedText("reason", "The reason for the proposal", MaxReason, required: true) ?? "",
         ProposedBy = "",
         ProposedAt = default,
     };
 
-    private static string? Notes(JsonBody body) => body.MaskedText("notes", "What the proposer should know", MaxReason);
+    private static string? Notes(JsonBody body) => body.MaskedText("notes", "A comment for the proposer", MaxReason);
 
     private async Task Check(JsonBody body, TenantId tenant, RunbookProposal proposal)
     {
@@ -107,7 +107,7 @@ internal sealed class ProposalRoutes(IGrainFactory grains, IRunbookProposals pro
             && RunbookLoader.IdOf(proposal.Source) is { } id
             && id != proposal.RunbookId
         )
-            body.Fail("runbook_id", $"differs from the text's, {id}");
+            body.Fail("runbook_id", $"does not match the ID in the runbook source ({id})");
     }
 
     private async Task Decide(HttpContext context, ProposalState state)
@@ -127,7 +127,7 @@ internal sealed class ProposalRoutes(IGrainFactory grains, IRunbookProposals pro
             context.RequestAborted
         );
         if (proposal is null)
-            await ProblemAnswer.Write(context, "not_found", "There is no such proposal.");
+            await ProblemAnswer.Write(context, "not_found", "The proposal was not found.");
         return proposal;
     }
 }

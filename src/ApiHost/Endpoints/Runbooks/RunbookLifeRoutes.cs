@@ -16,9 +16,9 @@ internal sealed class RunbookLifeRoutes(IGrainFactory grains)
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder group)
     {
-        Post("/{id}/retire", RunbookLife.Retired, "Let a runbook start nothing any more; its runs stay");
-        Post("/{id}/restore", RunbookLife.Restored, "Take back that a runbook was retired");
-        group.Delete("/{id}", context => Change(context, RunbookLife.Removed, null), new RouteDoc("Remove a runbook that never ran")
+        Post("/{id}/retire", RunbookLife.Retired, "Archive a runbook so that it cannot start new runs. Existing runs are kept");
+        Post("/{id}/restore", RunbookLife.Restored, "Restore an archived runbook");
+        group.Delete("/{id}", context => Change(context, RunbookLife.Removed, null), new RouteDoc("Delete a runbook that has never run")
         {
             Answer = typeof(RunbookLifeAnswer),
             Codes = ["runbook_not_found", "runbook_used"],
@@ -41,14 +41,14 @@ internal sealed class RunbookLifeRoutes(IGrainFactory grains)
         if (await body.IsGood(context)) await Change(context, to, reason);
     }
 
-    private static string? ReasonIn(JsonBody body) => body.MaskedText("reason", "Why", MaxReason);
+    private static string? ReasonIn(JsonBody body) => body.MaskedText("reason", "The reason", MaxReason);
 
     private async Task Change(HttpContext context, RunbookLife to, string? reason)
     {
         var (actor, id) = (Caller.ActorOf(context), context.Request.RouteValues["id"] as string ?? "");
         var change = new ChangeRunbookLife(actor, id, to, string.IsNullOrWhiteSpace(reason) ? null : reason, RequestTrace.Of(context).TraceId);
         var reply = await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).OnThisRelease(c => c.Change(change));
-        if (reply.Refusal is { Code: "runbook_not_found" }) await ProblemAnswer.Write(context, "runbook_not_found", "There is no such runbook.");
+        if (reply.Refusal is { Code: "runbook_not_found" }) await ProblemAnswer.Write(context, "runbook_not_found", "The runbook was not found.");
         else if (reply.Refusal is { } refusal) await ProblemAnswer.Write(context, refusal);
         else await Answer.Json(context, StatusCodes.Status200OK, new RunbookLifeAnswer(id, to, reply.UsedBy));
     }

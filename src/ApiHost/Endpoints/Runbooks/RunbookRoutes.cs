@@ -25,15 +25,15 @@ internal sealed class RunbookRoutes(IGrainFactory grains, ISourceDirectory sourc
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/runbooks").WithMetadata(Access.Read);
-        group.Get("", List, new RouteDoc("Newest versions by id")
+        group.Get("", List, new RouteDoc("List the latest version of each runbook, sorted by ID")
         {
             Answer = typeof(Page<RunbookSummary>),
             Query =
             [
-                new("text", "Only with these words in title, id, owner or the name of a host on which it may act"),
-                new("order", "best: those first that fit the text best, one page of them", Schema: Field.OneOf("id, best")),
-                new("retired", "true: those that were retired", Schema: Field.Boolean),
-                new("id", $"Only these, retired or not; {MostIds} at most", Schema: Field.Strings),
+                new("text", "Search titles, IDs, owners and target host names for these words"),
+                new("order", "Sort order. 'best' returns a single page with the best matches first", Schema: Field.OneOf("id, best")),
+                new("retired", "Set to true to list archived runbooks", Schema: Field.Boolean),
+                new("id", $"Return only these runbooks, including archived ones (at most {MostIds} IDs)", Schema: Field.Strings),
                 .. Field.Page,
             ],
         });
@@ -41,7 +41,7 @@ internal sealed class RunbookRoutes(IGrainFactory grains, ISourceDirectory sourc
         group.Get(
             "/{id}",
             Get,
-            new RouteDoc("A version of a runbook; the newest when none is named")
+            new RouteDoc("Get a runbook version (default: the latest)")
             {
                 Query = [new("version", "1, 2, ...", Schema: Field.Integer)],
                 AnswerExample =
@@ -53,7 +53,7 @@ internal sealed class RunbookRoutes(IGrainFactory grains, ISourceDirectory sourc
             .Put(
                 "/{id}",
                 Put,
-                new RouteDoc("Store a new version unless it is identical")
+                new RouteDoc("Save a new runbook version if the content has changed")
                 {
                     Body = BodyDoc.Foreign,
                     BodyTypes = BodyTypes,
@@ -61,7 +61,8 @@ internal sealed class RunbookRoutes(IGrainFactory grains, ISourceDirectory sourc
                     AnswerExample = """{"runbook_id":"rb-example","version":2,"digest":"...","unchanged":false,"uses":[],"used_by":["runbook rb-deploy"],"warnings":[]}""",
                     Query =
                     [
-                        new("folder", "PATH:SHA256 of a folder's archive that was stored with POST /api/v1/input-files; one for each folder that steps name",
+                        new("folder",
+                            "PATH:SHA256 of a folder archive uploaded with POST /api/v1/input-files. Repeat for each folder that the steps use",
                             Schema: Field.Strings),
                     ],
                     Codes = ["version_conflict", "folder_missing"],
@@ -71,7 +72,7 @@ internal sealed class RunbookRoutes(IGrainFactory grains, ISourceDirectory sourc
         group.Post(
             "/validate",
             Validate,
-            new RouteDoc("The problems of a document, with line and column")
+            new RouteDoc("Validate a runbook and return problems with their line and column")
             {
                 Body = BodyDoc.Foreign,
                 BodyTypes = BodyTypes,
@@ -111,7 +112,7 @@ internal sealed class RunbookRoutes(IGrainFactory grains, ISourceDirectory sourc
         var document = await Catalog(context).Get(Id(context), version);
         if (document is null)
         {
-            await ProblemAnswer.Write(context, "runbook_not_found", "There is no such runbook, or no such version of it.");
+            await ProblemAnswer.Write(context, "runbook_not_found", "The runbook or version was not found.");
             return;
         }
 
@@ -151,7 +152,7 @@ internal sealed class RunbookRoutes(IGrainFactory grains, ISourceDirectory sourc
         var folders = query.Texts("folder", MostFolders).Select(f => (Path: f[..Math.Max(0, f.LastIndexOf(':'))], Digest: f[(f.LastIndexOf(':') + 1)..]))
             .ToLookup(f => f.Path, f => f.Digest, StringComparer.Ordinal);
         if (folders.Any(f => f.Key.Length == 0 || f.Count() > 1 || !InputFile.IsDigest(f.First())))
-            query.Fail<string>("folder", "must be PATH:SHA256, each path once");
+            query.Fail<string>("folder", "must have the format PATH:SHA256, with no duplicate paths");
         if (!await query.IsGood() || await RequestBody.Text(context, IsRunbook) is not { } text)
             return;
         var command = new PutRunbook(
@@ -237,7 +238,7 @@ internal sealed class RunbookRoutes(IGrainFactory grains, ISourceDirectory sourc
         Code = "validation_failed",
         Detail = problems.Length == 1
             ? Sentence(problems[0])
-            : $"The runbook has {problems.Length} problems; see problems.",
+            : $"The runbook has {problems.Length} problems. See the 'problems' field for details.",
         Errors = problems.GroupBy(p => p.Path).ToImmutableSortedDictionary(g => g.Key, g => g.Select(p => p.Message).ToImmutableArray()),
     };
 

@@ -21,31 +21,37 @@ internal static class ScheduleBody
     public static Schedule Read(string name, JsonBody body, bool datesOnly = false)
     {
         if (!ScheduleRules.IsName(name))
-            body.Fail("name", $"must be a letter or digit, then letters, digits, . _ -, at most {Schedule.MaxName} characters");
+            body.Fail("name",
+                "must start with a letter or digit and contain only letters, digits, dots, "
+                    + $"dashes and underscores (at most {Schedule.MaxName} characters)");
         return new()
         {
             Name = name,
-            RunbookId = body.Name("runbook_id", "The runbook", MaxText, required: !datesOnly) ?? "",
-            TicketId = body.Name("ticket_id", "The ticket of its runs; SCHEDULE-NAME when absent", MaxText) ?? $"SCHEDULE-{name}",
+            RunbookId = body.Name("runbook_id", "The runbook ID", MaxText, required: !datesOnly) ?? "",
+            TicketId = body.Name("ticket_id", "The ticket ID for scheduled runs (default: SCHEDULE-NAME)", MaxText) ?? $"SCHEDULE-{name}",
             EnvironmentProfile = PlanFields.Profile(body),
             ValidationMode = PlanFields.Validation(body),
             Inputs = Inputs(body),
-            OnlyReads = body.Flag("only_reads", "Only the steps run that are proven to read: a check that the runbook still fits") ?? false,
-            Reason = body.MaskedText("reason", "Why it runs; approvers see it", SessionOrigin.MaxReason),
+            OnlyReads = body.Flag("only_reads", "Run only the steps that are verified as read-only, to check that the runbook still works") ?? false,
+            Reason = body.MaskedText("reason", "The reason for the runs (shown to approvers)", SessionOrigin.MaxReason),
             Cron = body.Text(
-                "cron", "The dates: minute, hour, day of month, month, day of week; with six fields the second first", MaxText),
+                "cron", "A cron expression: minute, hour, day of month, month and day of week. An optional sixth field at the start sets the second",
+                    MaxText),
             CronDays = body.OneOf<CronDays>(
                 "cron_days",
-                "With both a day of month and a day of week in cron: whether either of them counts, as in a crontab, or only days that are "
-                    + "both; either when absent, or what the schedule had"),
-            Every = body.Text("every", "Instead of cron: the time between two runs, such as 15m", MaxText),
-            TimeZone = body.Text("time_zone", "IANA time zone of cron and quiet; UTC when absent", MaxText) ?? "UTC",
+                "How cron combines day of month and day of week: match either one, as crontab does, or require both (default: "
+                    + "the schedule's current setting, or either)"),
+            Every = body.Text("every", "The interval between runs, such as 15m. Use instead of cron", MaxText),
+            TimeZone = body.Text("time_zone", "The IANA time zone for cron and quiet (default: UTC)", MaxText) ?? "UTC",
             Quiet = [.. body.Names(
-                "quiet", "When nothing is started: sat-sun, mon-fri 09:00-17:00, 2026-12-24..2027-01-02", QuietHours.MaxPeriods, MaxText) ?? []],
-            Jitter = body.Text("jitter", "By how much a run may start after its date, such as 10m", MaxText),
-            CatchUp = body.OneOf<ScheduleCatchUp>("catch_up", "What becomes of dates that passed while no host ran") ?? ScheduleCatchUp.Skip,
-            MaxLateness = body.Text("max_lateness", "With catch_up once: how late the run may be; 1d when absent", MaxText),
-            Overlap = body.OneOf<ScheduleOverlap>("overlap", "What becomes of a date at which the last run has not ended") ?? ScheduleOverlap.Skip,
+                "quiet", "Blackout periods when no runs start, such as sat-sun, mon-fri 09:00-17:00 or 2026-12-24..2027-01-02",
+                    QuietHours.MaxPeriods, MaxText) ?? []],
+            Jitter = body.Text("jitter", "Maximum random delay before each run, such as 10m", MaxText),
+            CatchUp = body.OneOf<ScheduleCatchUp>("catch_up",
+                "How to handle runs that were missed while the server was down") ?? ScheduleCatchUp.Skip,
+            MaxLateness = body.Text("max_lateness", "Maximum delay for a missed run when catch_up is 'once' (default: 1d)", MaxText),
+            Overlap = body.OneOf<ScheduleOverlap>("overlap",
+                "What to do when a run is due and the previous run is still active") ?? ScheduleOverlap.Skip,
         };
     }
 
@@ -54,7 +60,7 @@ internal static class ScheduleBody
     {
         var inputs = PlanFields.Inputs(body);
         if (inputs.Sum(i => i.Key.Length + i.Value.Length) > MaxInputs)
-            body.Fail("inputs", $"must have at most {MaxInputs / 1024} KiB; give what is longer as a file");
+            body.Fail("inputs", $"must not exceed {MaxInputs / 1024} KiB; pass larger values as files");
         return new(inputs);
     }
 }

@@ -31,37 +31,37 @@ internal sealed class ScheduleRoutes(
     {
         var group = routes.MapGroup("/api/v1/schedules").WithMetadata(Access.Read);
         group.GuardVersions(async context => (await reader.Find(Caller.Of(context).Actor.Tenant, NameOf(context), context.RequestAborted))?.Version);
-        group.Get("", List, new RouteDoc("The tenant's schedules by name, each with its next date and its last run")
+        group.Get("", List, new RouteDoc("List schedules with their next run time and last run, sorted by name")
         {
             Answer = typeof(Page<Schedule>),
             Query = Field.Page,
         });
-        group.Get("/{id}", Show, new RouteDoc("A schedule with its next ten dates") { Answer = typeof(Schedule) });
-        group.Get("/{id}/runs", Runs, new RouteDoc("The last runs of a schedule, and the dates that were held back")
+        group.Get("/{id}", Show, new RouteDoc("Get a schedule and its next ten run times") { Answer = typeof(Schedule) });
+        group.Get("/{id}/runs", Runs, new RouteDoc("List a schedule's recent runs and skipped run times")
         {
             Answer = typeof(ScheduleHistory),
         });
-        group.Post("/preview", Preview, new RouteDoc("The next ten dates of a schedule that is not stored; nothing is made")
+        group.Post("/preview", Preview, new RouteDoc("Preview the next ten run times of a schedule without saving it")
         {
             Answer = typeof(SchedulePreview),
             Body = new("SchedulePreviewRequest", static body => Previewed(body)),
             BodyExample = """{"cron":"0 3 * * *","time_zone":"Europe/Berlin","quiet":["sat-sun"]}""",
         }).WithMetadata(Access.Operator);
-        group.Put("/{id}", Put, new RouteDoc("Add or replace a schedule")
+        group.Put("/{id}", Put, new RouteDoc("Create or replace a schedule")
         {
             Answer = typeof(Schedule),
             Body = new("ScheduleRequest", static body => Stored("", body)),
             BodyExample = ScheduleBody.Example,
             Codes = ["version_conflict", "schedules_full"],
         }).WithMetadata(Access.Acceptance);
-        group.Delete("/{id}", Remove, new RouteDoc("Remove a schedule with its history; its runs go on") { Answer = typeof(Schedule) })
+        group.Delete("/{id}", Remove, new RouteDoc("Delete a schedule and its history. Its active runs continue") { Answer = typeof(Schedule) })
             .WithMetadata(Access.Acceptance);
         MapCommands(group);
     }
 
     private void MapCommands(RouteGroupBuilder group)
     {
-        group.Post("/{id}/run", Run, new RouteDoc("Start a run now, also while the schedule is paused or in its quiet hours")
+        group.Post("/{id}/run", Run, new RouteDoc("Start a scheduled run now, even if the schedule is paused or in a blackout period")
         {
             Status = 201,
             Answer = typeof(ScheduleRun),
@@ -70,13 +70,13 @@ internal sealed class ScheduleRoutes(
             Codes = ["schedule_running", "ticket_busy", "policy_denied", "inputs_invalid", "quorum_unsatisfiable"],
             Idempotent = true,
         }).WithMetadata(Access.Operator);
-        group.Post("/{id}/pause", Pause, new RouteDoc("Start nothing more until it is resumed")
+        group.Post("/{id}/pause", Pause, new RouteDoc("Pause a schedule")
         {
             Answer = typeof(Schedule),
             Body = new("ScheduleReason", static body => ReasonIn(body)),
             BodyExample = """{"reason":"the storage is being moved"}""",
         }).WithMetadata(Access.Acceptance);
-        group.Post("/{id}/resume", Resume, new RouteDoc("Start again, from the next date on")
+        group.Post("/{id}/resume", Resume, new RouteDoc("Resume a schedule from its next run time")
         {
             Answer = typeof(Schedule),
             Body = BodyDoc.Empty,
@@ -148,11 +148,11 @@ internal sealed class ScheduleRoutes(
     }
 
     private static Schedule Previewed(JsonBody body) =>
-        ScheduleBody.Read(body.Name("name", "Its name: jitter comes from it", Schedule.MaxName) ?? "preview", body, datesOnly: true);
+        ScheduleBody.Read(body.Name("name", "The schedule name, which determines the jitter", Schedule.MaxName) ?? "preview", body, datesOnly: true);
 
     private static (Schedule Schedule, long? Version) Stored(string name, JsonBody body) => (ScheduleBody.Read(name, body), body.Version());
 
-    private static string? ReasonIn(JsonBody body) => body.MaskedText("reason", "Why", MaxReason, required: true);
+    private static string? ReasonIn(JsonBody body) => body.MaskedText("reason", "The reason", MaxReason, required: true);
 
     private async Task Put(HttpContext context)
     {
@@ -164,7 +164,7 @@ internal sealed class ScheduleRoutes(
         ScheduleRules.Check(actor.Tenant, schedule with { Anchor = clock.Time.GetUtcNow() }, clock.Time.GetUtcNow(), body.Fail);
         await ScheduleStartCheck.Run(grains, actor, schedule, body);
         if (schedule.OnlyReads && format.Level < FormatLevel.Fourth)
-            body.Fail("only_reads", "is not known to hosts of an earlier release, which are still there: they would run every step");
+            body.Fail("only_reads", "cannot be used until all servers are upgraded, because older servers would run every step");
         version ??= IfMatch.Version(context);
         if (await body.IsGood(context)) await Write(context, await GrainOf(context).Put(actor, schedule, version, RequestTrace.Of(context).TraceId));
     }

@@ -21,7 +21,7 @@ internal static class ScheduleStartCheck
         var reply = await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).Plan(request);
         if (reply.Plan is null) Note(reply.Problems[0], body);
         else if (schedule.OnlyReads && reply.Plan.Steps.All(s => s.Omitted is not null))
-            body.Fail("only_reads", "leaves nothing to run: no step of the runbook is proven to only read");
+            body.Fail("only_reads", "leaves nothing to run: the runbook has no steps that are verified as read-only");
         return [.. reply.Problems.Select(p => new ScheduleProblem(p.Code, p.Detail))];
     }
 

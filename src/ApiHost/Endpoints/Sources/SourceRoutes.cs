@@ -17,7 +17,7 @@ internal sealed class SourceRoutes(ISourceStore store, ISourceDirectory director
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.Post("/pushes/{id}", Pushed, new RouteDoc("Say that a source's repository has a new commit, as its server does; the body is not read")
+        routes.Post("/pushes/{id}", Pushed, new RouteDoc("Receive a push notification from a Git server. The request body is ignored")
         {
             Status = 202,
             Answer = typeof(PushAnswer),
@@ -26,22 +26,22 @@ internal sealed class SourceRoutes(ISourceStore store, ISourceDirectory director
         }).WithMetadata(Access.Open);
         var group = routes.MapGroup("/api/v1/sources").WithMetadata(Access.Read);
         group.GuardVersions(async context => (await Find(context))?.Version);
-        group.Get("", List, new RouteDoc("Repositories whose runbooks are followed, by name")
+        group.Get("", List, new RouteDoc("List runbook repositories, sorted by name")
         {
             Answer = typeof(Page<RunbookSource>),
             Query = Field.Page,
         });
-        group.Get("/{id}", Show, new RouteDoc("A source, and how far it was followed") { Answer = typeof(RunbookSource) });
-        group.Put("/{id}", Put, new RouteDoc("Follow a repository, or change how")
+        group.Get("/{id}", Show, new RouteDoc("Get a repository and its sync status") { Answer = typeof(RunbookSource) });
+        group.Put("/{id}", Put, new RouteDoc("Add or update a runbook repository")
         {
             Answer = typeof(RunbookSource),
             Body = new("SourceRequest", static body => SourceBody.Read("", body)),
             BodyExample = SourceBody.Example,
             Codes = ["version_conflict", "sources_full", "unknown_credential"],
         }).WithMetadata(Access.Admin);
-        group.Post("/{id}/look", Look, new RouteDoc("Look for a new commit now, and answer when that is done") { Answer = typeof(RunbookSource) })
+        group.Post("/{id}/look", Look, new RouteDoc("Sync a repository now and wait for the result") { Answer = typeof(RunbookSource) })
             .WithMetadata(Access.Plans);
-        group.Delete("/{id}", Remove, new RouteDoc("Follow a repository no more; its runbooks stay")
+        group.Delete("/{id}", Remove, new RouteDoc("Remove a repository. Its runbooks are kept")
         {
             Answer = typeof(RunbookSource),
             Codes = ["version_conflict"],
@@ -52,7 +52,7 @@ internal sealed class SourceRoutes(ISourceStore store, ISourceDirectory director
     private async Task List(HttpContext context) =>
         await Paging.Answer(context, (await store.Load(Caller.Of(context).Actor.Tenant, context.RequestAborted)).Items.Values, s => s.Name);
 
-    private async Task Show(HttpContext context) => await Named.Show(context, await Find(context), "source");
+    private async Task Show(HttpContext context) => await Named.Show(context, await Find(context), "repository");
 
     private async Task<RunbookSource?> Find(HttpContext context) =>
         (await store.Load(Caller.Of(context).Actor.Tenant, context.RequestAborted)).Items.GetValueOrDefault(Named.NameOf(context));

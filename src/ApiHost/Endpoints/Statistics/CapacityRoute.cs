@@ -16,10 +16,10 @@ internal sealed class CapacityRoute(ICapacityHistory history, EnvironmentScope s
         routes
             .MapGroup("/api/v1/worker-history")
             .WithMetadata(Access.Read)
-            .Get("", Handle, new RouteDoc("Slots in use and runs in the queue within the last hours, and the last failure on each worker")
+            .Get("", Handle, new RouteDoc("Get recent slot usage and queue length, and each worker's last failure")
             {
                 Answer = typeof(CapacityHistory),
-                Query = [new("hours", $"How far back, 1..{Day}; {Day} when absent", Schema: Field.Integer)],
+                Query = [new("hours", $"Hours of history to return, from 1 to {Day} (default: {Day})", Schema: Field.Integer)],
             });
 
     private async Task Handle(HttpContext context)

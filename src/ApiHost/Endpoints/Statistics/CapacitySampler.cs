@@ -16,6 +16,6 @@ internal sealed partial class CapacitySampler(ICapacityHistory history, TimeProv
         if (isFirst) LogNotSampled(error);
     }
 
-    [LoggerMessage(5561, LogLevel.Warning, "the workers' load cannot be stored; its history has a gap until it can")]
+    [LoggerMessage(5561, LogLevel.Warning, "Failed to save worker load samples; the capacity history will have a gap until saving succeeds")]
     private partial void LogNotSampled(Exception error);
 }

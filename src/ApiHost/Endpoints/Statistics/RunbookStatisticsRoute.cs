@@ -18,10 +18,10 @@ internal sealed class RunbookStatisticsRoute(IRunbookStatistics statistics, IGra
         routes
             .MapGroup("/api/v1/runbooks/{id}/statistics")
             .WithMetadata(Access.Read)
-            .Get("", Handle, new RouteDoc("How the runs of a runbook went: success, durations, steps that fail or vary")
+            .Get("", Handle, new RouteDoc("Get a runbook's statistics: success rate, durations, and failing or inconsistent steps")
             {
                 Answer = typeof(RunbookStatistics),
-                Query = [new("days", $"Runs requested within so many days, 1..{MaxDays}; {DefaultDays} when absent", Schema: Field.Integer)],
+                Query = [new("days", $"Number of days to include, from 1 to {MaxDays} (default: {DefaultDays})", Schema: Field.Integer)],
                 Codes = ["runbook_not_found"],
             });
 
@@ -34,7 +34,7 @@ internal sealed class RunbookStatisticsRoute(IRunbookStatistics statistics, IGra
         var id = context.Request.RouteValues["id"] as string ?? "";
         if (await grains.GetGrain<IRunbookCatalog>(tenant.Value).Get(id, null) is null)
         {
-            await ProblemAnswer.Write(context, "runbook_not_found", "There is no such runbook.");
+            await ProblemAnswer.Write(context, "runbook_not_found", "The runbook was not found.");
             return;
         }
 

@@ -27,23 +27,23 @@ internal sealed class WorkerRoutes(IGrainFactory grains, IdempotentRequests requ
         group.Get(
             "",
             List,
-            new RouteDoc("Workers by id")
+            new RouteDoc("List workers, sorted by ID")
             {
                 Answer = typeof(Page<WorkerView>),
                 Query =
                 [
-                    new("state", "Only this state", Schema: Field.OneOf(WireNames<WorkerState>.All)),
-                    new("environment", "Only those that serve it", Schema: Field.OneOf(WireNames<TargetEnvironment>.All)),
+                    new("state", "Filter by state", Schema: Field.OneOf(WireNames<WorkerState>.All)),
+                    new("environment", "Filter by environment", Schema: Field.OneOf(WireNames<TargetEnvironment>.All)),
                     .. Field.Page,
                 ],
             }
         );
-        group.Get("/{id}", Get, new RouteDoc("A worker") { Answer = typeof(WorkerView) });
+        group.Get("/{id}", Get, new RouteDoc("Get a worker") { Answer = typeof(WorkerView) });
         group
             .Post(
                 "/{id}/drain",
                 Drain,
-                new RouteDoc("Let it finish what it has and take nothing new")
+                new RouteDoc("Drain a worker. It finishes its current runs and accepts no new ones")
                 {
                     Answer = typeof(WorkerView),
                     Body = Reason,
@@ -56,7 +56,7 @@ internal sealed class WorkerRoutes(IGrainFactory grains, IdempotentRequests requ
             .Post(
                 "/{id}/undrain",
                 Undrain,
-                new RouteDoc("Let it take work again")
+                new RouteDoc("Allow a drained worker to accept runs again")
                 {
                     Answer = typeof(WorkerView),
                     Body = Reason,
@@ -69,7 +69,7 @@ internal sealed class WorkerRoutes(IGrainFactory grains, IdempotentRequests requ
             .Post(
                 "/{id}/unregister",
                 Unregister,
-                new RouteDoc("Forget a worker that is gone, or free its name for another key. One that still runs registers again")
+                new RouteDoc("Remove a worker and release its name for use with another key. A worker that is still running registers again")
                 {
                     Answer = typeof(WorkerView),
                     Body = Reason,
@@ -136,14 +136,14 @@ internal sealed class WorkerRoutes(IGrainFactory grains, IdempotentRequests requ
         });
     }
 
-    private static string ReasonIn(JsonBody body) => body.MaskedText("reason", "Why", MaxReason) ?? "";
+    private static string ReasonIn(JsonBody body) => body.MaskedText("reason", "The reason", MaxReason) ?? "";
 
     private async ValueTask<WorkerView?> Find(HttpContext context)
     {
         var id = context.Request.RouteValues["id"] as string ?? "";
         if (WorkerNames.IsGood(id) && await grains.GetGrain<IAgentWorker>(id).View() is { } worker && worker.Serves(Caller.Of(context).Actor.Tenant))
             return worker;
-        await ProblemAnswer.Write(context, "not_found", "There is no such worker.");
+        await ProblemAnswer.Write(context, "not_found", "The worker was not found.");
         return null;
     }
 }

@@ -12,16 +12,17 @@ internal sealed class HealthRoutes(HealthHandlers handlers)
     public void Map(IEndpointRouteBuilder routes)
     {
         var open = routes.MapGroup("").WithMetadata(Access.Open);
-        open.Get("/healthz", HealthHandlers.WriteLivenessAsync, new RouteDoc("Whether the process lives") { AnswerExample = """{"status":"ok"}""" });
+        open.Get("/healthz", HealthHandlers.WriteLivenessAsync, new RouteDoc(
+            "Check that the process is alive") { AnswerExample = """{"status":"ok"}""" });
         open.Get(
             "/readyz",
             context => handlers.WriteReadinessAsync(context, RequestTrace.Of(context).TraceId),
-            new RouteDoc("Whether database and grain runtime answer")
+            new RouteDoc("Check that the database and the cluster are responding")
             {
                 AnswerExample = """{"status":"ready","checks":{"database":"ok","runtime":"ok","policy":"ok"}}""",
                 Codes = ["unavailable"],
             }
         );
-        open.Get("/metrics", handlers.WriteMetricsAsync, new RouteDoc("Prometheus metrics") { AnswerType = "text/plain" });
+        open.Get("/metrics", handlers.WriteMetricsAsync, new RouteDoc("Get Prometheus metrics") { AnswerType = "text/plain" });
     }
 }

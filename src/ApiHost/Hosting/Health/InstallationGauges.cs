@@ -13,16 +13,16 @@ internal sealed partial class InstallationGauges : RepeatedWork
 {
     private static readonly (string Name, string Help)[] Gauges =
     [
-        ("sessions_live", "Sessions that have not ended, by state"),
+        ("sessions_live", "Active runs, by state"),
         ("workers_registered", "Registered workers, by state"),
-        ("approvals_open", "Approvals that wait for people"),
-        ("approval_oldest_seconds", "Wait of the oldest of them"),
-        ("notification_outbox_depth", "Notifications on their way, by connector"),
-        ("notification_outbox_age_seconds", "Age of the oldest of them"),
-        ("notification_dead_letters", "Notifications that were given up, by connector"),
-        ("credential_leases_open", "Leases of credentials that are not over"),
+        ("approvals_open", "Pending approvals"),
+        ("approval_oldest_seconds", "Age of the oldest pending approval"),
+        ("notification_outbox_depth", "Pending notifications, by connector"),
+        ("notification_outbox_age_seconds", "Age of the oldest pending notification"),
+        ("notification_dead_letters", "Notifications that failed permanently, by connector"),
+        ("credential_leases_open", "Active credential leases"),
         ("credential_lease_gaps", "Open leases whose revocation or renewal failed, and leases that expired unconfirmed in the last day"),
-        ("reminder_overdue_seconds", "How long ago the oldest deadline of a live session passed"),
+        ("reminder_overdue_seconds", "Time since the oldest missed deadline of an active run"),
     ];
 
     private readonly IInstallationCounts _counts;
@@ -35,7 +35,7 @@ internal sealed partial class InstallationGauges : RepeatedWork
     {
         (_counts, _log) = (counts, log);
         foreach (var (name, help) in Gauges) meter.CreateObservableGauge(name, () => Of(name), description: help);
-        meter.CreateObservableGauge("database_reachable", Reached, description: "1 when this host could read the database a moment ago, else 0");
+        meter.CreateObservableGauge("database_reachable", Reached, description: "1 if this server's last database read succeeded, otherwise 0");
     }
 
     /// <inheritdoc/>
@@ -65,9 +65,9 @@ internal sealed partial class InstallationGauges : RepeatedWork
                     : new Measurement<double>(c.Value, new KeyValuePair<string, object?>(c.Label, c.Of))
             );
 
-    [LoggerMessage(5003, LogLevel.Error, "the database cannot be read: sessions stand still until it can")]
+    [LoggerMessage(5003, LogLevel.Error, "The database is unavailable; runs are blocked until it recovers")]
     private partial void LogAway(Exception error);
 
-    [LoggerMessage(5004, LogLevel.Information, "the database can be read again")]
+    [LoggerMessage(5004, LogLevel.Information, "The database is available again")]
     private partial void LogBack();
 }

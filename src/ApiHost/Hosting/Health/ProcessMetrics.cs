@@ -20,21 +20,21 @@ internal sealed class ProcessMetrics
         _server = server;
         _drops = meter.CreateCounter<long>(
             "websocket_drops_total",
-            description: "Event sockets that this side ended before the session did, by reason"
+            description: "Event WebSockets that the server closed before the run finished, by reason"
         );
         _deliveries = Seconds(
             meter,
             "event_delivery_duration_seconds",
-            "From an event's decision to its being written to a socket, by kind of event",
+            "Time from creating an event to writing it to a WebSocket, by event kind",
             [0.001, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2, 5, 30]
         );
         // The same name as the sessions' own: one that was refused at its start has no events.
         _violations = meter.CreateCounter<long>(
             "sandbox_policy_violations_total",
-            description: "Commands that policy, digest or sandbox kept from running, by rule"
+            description: "Commands blocked by policy, a digest check or the sandbox, by rule"
         );
-        meter.CreateObservableGauge("websocket_active_sessions", () => Volatile.Read(ref _eventSockets), description: "Open event sockets");
-        meter.CreateObservableGauge("agent_channels_open", () => Volatile.Read(ref _agentChannels), description: "Open agent channels");
+        meter.CreateObservableGauge("websocket_active_sessions", () => Volatile.Read(ref _eventSockets), description: "Open event WebSockets");
+        meter.CreateObservableGauge("agent_channels_open", () => Volatile.Read(ref _agentChannels), description: "Open worker channels");
 
         // Begun at zero, so that the first of each shows in a rate.
         foreach (var kind in EventBytes.Kinds) _deliveries.Record(double.NaN, new KeyValuePair<string, object?>("kind", kind));

@@ -15,7 +15,7 @@ internal static class IdempotencyKey
     /// <summary>Reads the field; problems are noted on the body.</summary>
     public static string? In(JsonBody body)
     {
-        var field = body.Text(Field, $"The same as the header {Header}", MaxLength);
+        var field = body.Text(Field, $"An alternative to the {Header} header", MaxLength);
         if (field is not null && !IsGood(field)) body.Fail(Field, Rule);
         return field;
     }
@@ -32,7 +32,7 @@ internal static class IdempotencyKey
             return null;
         }
 
-        if (field is not null && field != header) body.Fail(Field, $"differs from the header {Header}");
+        if (field is not null && field != header) body.Fail(Field, $"does not match the {Header} header");
         return header;
     }
 

@@ -42,7 +42,8 @@ internal sealed class IdempotentRequests(IIdempotencyStore store, ISessionReader
 
             if (!await running.Wait(WaitForFirst, time, context.RequestAborted))
             {
-                await ProblemAnswer.Write(context, "idempotency_in_progress", "The first request with this key still runs. Ask again shortly.");
+                await ProblemAnswer.Write(context, "idempotency_in_progress",
+                    "An earlier request with this idempotency key is still in progress. Try again shortly.");
                 return;
             }
 
@@ -99,7 +100,8 @@ internal sealed class IdempotentRequests(IIdempotencyStore store, ISessionReader
         if (record.Session is { } session)
         {
             var view = await sessions.ViewAt(tenant, session, record.EventId ?? 0, context.RequestAborted)
-                ?? throw new InvalidOperationException($"session {session} of an idempotency mark has no event {record.EventId}");
+                ?? throw new InvalidOperationException(
+                    $"an idempotency record refers to event {record.EventId} of run {session}, which does not exist");
             if (record.Status == StatusCodes.Status201Created) context.Response.Headers.Location = $"/api/v1/executions/{session}";
             await Http.Answer.Json(context, record.Status, await own.WithOutputs(view, context.RequestAborted));
         }
@@ -112,7 +114,8 @@ internal sealed class IdempotentRequests(IIdempotencyStore store, ISessionReader
     }
 
     private static Task Reused(HttpContext context) =>
-        ProblemAnswer.Write(context, "idempotency_key_reused", "This key was used with another request. Use a new key for a new request.");
+        ProblemAnswer.Write(context, "idempotency_key_reused",
+            "This idempotency key was already used for a different request. Use a new key for each new request.");
 
     private sealed class InFlight(IdempotencyMark mark)
     {

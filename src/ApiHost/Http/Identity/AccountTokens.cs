@@ -14,10 +14,10 @@ internal sealed class AccountTokens(IAccountDirectory directory, RequestBudgets 
     /// <summary>The caller, or why the token is refused.</summary>
     public async ValueTask<(Caller? Caller, TokenFault? Fault)> Judge(string token, CancellationToken cancellationToken)
     {
-        if (!AccountSecret.IsWhole(token)) return (null, new("checksum", "is wrong: it was cut off or mistyped"));
+        if (!AccountSecret.IsWhole(token)) return (null, new("checksum", "is invalid (the token is truncated or mistyped)"));
         var hash = AccountSecret.HashOf(token);
         if (await directory.Find(hash, cancellationToken) is not { } holder)
-            return (null, new("account", "is not known: it was removed, or is of another installation"));
+            return (null, new("account", "is unknown (it was deleted or belongs to another Cavra instance)"));
         if (Fault(holder) is { } fault)
             return (null, fault);
         directory.Used(holder);
@@ -40,9 +40,9 @@ internal sealed class AccountTokens(IAccountDirectory directory, RequestBudgets 
     {
         var (account, token, now) = (holder.Account, holder.Token, clock.Time.GetUtcNow());
         if (token.RevokedAt is { } revoked)
-            return Of("unauthorized", $"The token {token.Id} of the account {account.Name} was revoked at {revoked:u}.");
+            return Of("unauthorized", $"Token {token.Id} of service account {account.Name} was revoked at {revoked:u}.");
         if (token.ExpiresAt <= now)
-            return Of("unauthorized", $"The token {token.Id} of the account {account.Name} has expired at {token.ExpiresAt:u}.");
+            return Of("unauthorized", $"Token {token.Id} of service account {account.Name} expired at {token.ExpiresAt:u}.");
         return AccountRules.Standing(account, holder.AgentStop, now) is { } refusal ? Of(refusal.Code, refusal.Detail) : null;
 
         TokenFault Of(string code, string detail) => new("account", detail) { Code = code, Account = holder.Actor };

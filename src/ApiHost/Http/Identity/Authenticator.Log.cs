@@ -2,6 +2,6 @@ namespace Cavra.Actors.ApiHost.Http.Identity;
 
 internal sealed partial class Authenticator
 {
-    [LoggerMessage(5102, LogLevel.Warning, "A token was refused: {Reason}")]
+    [LoggerMessage(5102, LogLevel.Warning, "Token rejected: {Reason}")]
     private partial void Refused(string reason);
 }

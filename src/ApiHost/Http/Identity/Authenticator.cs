@@ -35,7 +35,8 @@ internal sealed partial class Authenticator(
     public async ValueTask<(Caller? Caller, TokenFault? Fault)> Judge(string? token, CancellationToken cancellationToken)
     {
         if (string.IsNullOrEmpty(token)) return default;
-        if (token.Length > TokenReader.MaxToken) return Refuse(new TokenFault("form", $"is longer than {TokenReader.MaxToken} characters"));
+        if (token.Length > TokenReader.MaxToken) return Refuse(new TokenFault("form",
+            $"exceeds the maximum length of {TokenReader.MaxToken} characters"));
         if (AccountTokens.Is(token))
         {
             var (account, wrong) = await accounts.Judge(token, cancellationToken);
@@ -56,7 +57,7 @@ internal sealed partial class Authenticator(
         if (caller.Expires <= now)
         {
             _known.TryRemove(hash, out _);
-            return Refuse(new TokenFault("exp", $"is over since {caller.Expires:u}"));
+            return Refuse(new TokenFault("exp", $"shows that it expired at {caller.Expires:u}"));
         }
 
         if (caller.Actor.IsProgram && accounts.StopOf(caller.Actor) is { } stopped) return (null, stopped);

@@ -91,7 +91,7 @@ internal sealed partial class EdgeAudit(IAuditLog log, TimeProvider time, ILogge
         var now = time.GetUtcNow();
         foreach (var (source, tally) in counted)
         {
-            var detail = string.Create(CultureInfo.InvariantCulture, $"{tally.Count} request(s) within a minute, the last one {tally.Last}");
+            var detail = string.Create(CultureInfo.InvariantCulture, $"{tally.Count} request(s) within a minute; most recent: {tally.Last}");
             await Write(new AuditEntry(now, source.Subject, source.Tenant, "http.refused", "requests", source.Code, source.Ip, null, detail));
         }
     }
@@ -153,6 +153,6 @@ internal sealed partial class EdgeAudit(IAuditLog log, TimeProvider time, ILogge
 
     private readonly record struct Tally(long Count, string Last);
 
-    [LoggerMessage(5103, LogLevel.Warning, "The audit row of a refusal could not be written: {Action} by {Subject}, {Outcome}")]
+    [LoggerMessage(5103, LogLevel.Warning, "Failed to write the audit entry for a denied request: {Action} by {Subject}, {Outcome}")]
     private partial void NotWritten(Exception error, string action, string subject, string outcome);
 }

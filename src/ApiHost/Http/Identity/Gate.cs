@@ -21,14 +21,14 @@ internal sealed class Gate(RequestDelegate next, Authenticator authenticator, Ed
         var endpoint = context.GetEndpoint();
         if (endpoint is null || IsAgentPath(context.Request.Path) != AgentPort.Is(context))
         {
-            await ProblemAnswer.Write(context, "not_found", "There is nothing at this address.");
+            await ProblemAnswer.Write(context, "not_found", "No endpoint exists at this URL.");
             return;
         }
 
         var access = endpoint.Metadata.GetMetadata<Access>();
         if (access is null && endpoint is RouteEndpoint)
         {
-            await ProblemAnswer.Write(context, "forbidden", "Nobody may use this address.");
+            await ProblemAnswer.Write(context, "forbidden", "Access to this endpoint is not allowed.");
             return;
         }
 
@@ -54,7 +54,7 @@ internal sealed class Gate(RequestDelegate next, Authenticator authenticator, Ed
         {
             audit.Unauthorized(context);
             await ProblemAnswer.Write(context, "unauthorized",
-                "Send a valid token: Authorization: Bearer <token>." + (fault is null ? "" : $" This one is refused: {fault}."));
+                "Send a valid token: Authorization: Bearer <token>." + (fault is null ? "" : $" The token was rejected: {fault}."));
             return;
         }
 
@@ -62,7 +62,7 @@ internal sealed class Gate(RequestDelegate next, Authenticator authenticator, Ed
         {
             context.Response.Headers.RetryAfter = seconds.ToString(CultureInfo.InvariantCulture);
             audit.RateLimited(context, caller.Actor);
-            await ProblemAnswer.Write(context, "rate_limited", "This subject sends more requests than it may.");
+            await ProblemAnswer.Write(context, "rate_limited", "You have exceeded the request rate limit.");
             return;
         }
 
@@ -79,7 +79,7 @@ internal sealed class Gate(RequestDelegate next, Authenticator authenticator, Ed
             await ProblemAnswer.Write(
                 context,
                 "person_required",
-                "A person has to decide this; a service account or an AI agent never can, whatever roles it holds."
+                "This action requires a person. Service accounts and AI agents cannot perform it, regardless of their roles."
             );
             return;
         }
@@ -87,7 +87,7 @@ internal sealed class Gate(RequestDelegate next, Authenticator authenticator, Ed
         if (!access.Allows(caller.Actor) && !await AllowsInEmergency(access, caller.Actor))
         {
             await audit.Forbidden(context, caller.Actor);
-            await ProblemAnswer.Write(context, "forbidden", "This needs one of the roles: " + string.Join(", ", access.AnyOf) + ".");
+            await ProblemAnswer.Write(context, "forbidden", "This action requires one of these roles: " + string.Join(", ", access.AnyOf) + ".");
             return;
         }
 

@@ -38,7 +38,7 @@ internal static class IssuerKeys
         }
         catch (ArgumentException e)
         {
-            throw new FormatException($"it is no JWKS document: {e.InnerException?.Message ?? "it is empty"}", e);
+            throw new FormatException($"not a valid JWKS document: {e.InnerException?.Message ?? "it is empty"}", e);
         }
     }
 

@@ -2,6 +2,6 @@ namespace Cavra.Actors.ApiHost.Http.Identity;
 
 internal sealed partial class KeyRing
 {
-    [LoggerMessage(5101, LogLevel.Warning, "The issuer's keys could not be read again from {Source}: {Reason}")]
+    [LoggerMessage(5101, LogLevel.Warning, "Failed to refresh the identity provider's keys from {Source}: {Reason}")]
     private partial void ReloadFailed(string source, string reason);
 }

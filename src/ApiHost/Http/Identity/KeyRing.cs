@@ -37,10 +37,10 @@ internal sealed partial class KeyRing(string source, TimeProvider time, ILogger<
         }
         catch (Exception e) when (e is IOException or HttpRequestException or FormatException or UnauthorizedAccessException or TaskCanceledException)
         {
-            throw new InvalidOperationException($"the issuer's keys cannot be read from {source} (setting CAVRA_JWKS): {e.Message}", e);
+            throw new InvalidOperationException($"failed to read the identity provider's keys from {source} (setting CAVRA_JWKS): {e.Message}", e);
         }
 
-        if (_keys.Count == 0) throw new InvalidOperationException($"{source} (setting CAVRA_JWKS) holds no ES256 or RS256 key with a key id");
+        if (_keys.Count == 0) throw new InvalidOperationException($"{source} (setting CAVRA_JWKS) contains no ES256 or RS256 key with a key ID");
         Interlocked.Exchange(ref _loadedAtTicks, time.GetUtcNow().UtcTicks);
     }
 
@@ -99,7 +99,7 @@ internal sealed partial class KeyRing(string source, TimeProvider time, ILogger<
         if (!Uri.TryCreate(source, UriKind.Absolute, out var uri) || uri.IsFile)
             return await File.ReadAllTextAsync(uri?.LocalPath ?? source, cancellationToken);
         if (uri.Scheme is not ("https" or "http"))
-            throw new FormatException("only https and http addresses are read");
+            throw new FormatException("only https and http URLs are supported");
         return await _http.GetStringAsync(uri, cancellationToken);
     }
 }

@@ -19,8 +19,8 @@ internal sealed class TokenClaims(
 {
     private const int MaxName = 200;
     private const int MaxRoles = 1000;
-    private const string NoTime = "is missing or no time";
-    private const string NotYet = "is later than now, or no time";
+    private const string NoTime = "is missing or is not a timestamp";
+    private const string NotYet = "is in the future or is not a timestamp";
 
     // RFC 9068, and what Keycloak, Entra ID, Google and Okta call it.
     private static readonly string[] ClientClaims = ["client_id", "azp", "appid", "cid"];
@@ -51,17 +51,18 @@ internal sealed class TokenClaims(
         if (Moment(claims, "exp") is not { } expires) return Refused("exp", NoTime);
         if (claims.TryGetProperty("nbf", out _) && Moment(claims, "nbf") is null) return Refused("nbf", NotYet);
         if (Name(claims, map.Subject) is not { } subject) return Refused(
-            map.Subject, $"names nobody: {Shown(claims, map.Subject)} (CAVRA_CLAIMS__SUBJECT)");
+            map.Subject, $"does not identify a user: {Shown(claims, map.Subject)} (CAVRA_CLAIMS__SUBJECT)");
         if (AccountRules.IsReserved(subject)) return Refused(map.Subject, Reserved(claims, map.Subject));
         // Anybody can register another's address; the issuer says whether it was proven.
         if (map.Subject == "email" && claims.TryGetProperty("email_verified", out var verified) && verified.ValueKind != JsonValueKind.True)
-            return Refused("email_verified", "is not true, and people are known by their address here");
+            return Refused("email_verified", "must be true, because this server identifies users by email address");
         if ((ClaimMap.Find(claims, map.Tenant) is null ? map.DefaultTenant : Name(claims, map.Tenant)) is not { } tenant)
-            return Refused(map.Tenant, $"names no tenant: {Shown(claims, map.Tenant)} (CAVRA_CLAIMS__TENANT, CAVRA_CLAIMS__DEFAULT_TENANT)");
+            return Refused(map.Tenant,
+                $"does not identify a tenant: {Shown(claims, map.Tenant)} (CAVRA_CLAIMS__TENANT, CAVRA_CLAIMS__DEFAULT_TENANT)");
         if (RolesOf(claims, out var wrong) is not { } roles) return Refused(
-            wrong!, $"holds no roles or groups that can be read: {Shown(claims, wrong!)} (CAVRA_CLAIMS__ROLES)");
+            wrong!, $"does not contain valid roles or groups: {Shown(claims, wrong!)} (CAVRA_CLAIMS__ROLES)");
         var owner = Name(claims, "owner");
-        if (owner is null && claims.TryGetProperty("owner", out _)) return Refused("owner", "names nobody");
+        if (owner is null && claims.TryGetProperty("owner", out _)) return Refused("owner", "does not identify a user");
         if (owner is not null && AccountRules.IsReserved(owner)) return Refused("owner", Reserved(claims, "owner"));
         if (owner == subject) owner = null;
         var client = ClientClaims.Select(c => Name(claims, c)).FirstOrDefault(c => c is not null);
@@ -78,12 +79,12 @@ internal sealed class TokenClaims(
 
     private TokenVerdict Refused(JsonElement claims, Exception? reason) => reason switch
     {
-        SecurityTokenInvalidIssuerException => Refused("iss", $"is {Shown(claims, "iss")}, and tokens come from '{issuer}' here (CAVRA_ISSUER)"),
+        SecurityTokenInvalidIssuerException => Refused("iss", $"is {Shown(claims, "iss")}, but the server expects '{issuer}' (CAVRA_ISSUER)"),
         SecurityTokenInvalidAudienceException => Refused(
-            "aud", $"is {Shown(claims, "aud")}, and this API is '{string.Join("' or '", audiences)}' (CAVRA_AUDIENCE)"),
+            "aud", $"is {Shown(claims, "aud")}, but the server expects '{string.Join("' or '", audiences)}' (CAVRA_AUDIENCE)"),
         SecurityTokenInvalidLifetimeException { Expires: null } => Refused("exp", NoTime),
         SecurityTokenInvalidLifetimeException { Expires: { } expires } when expires <= time.GetUtcNow().UtcDateTime => Refused(
-            "exp", $"is over since {expires:u}"),
+            "exp", $"shows that it expired at {expires:u}"),
         SecurityTokenInvalidLifetimeException => Refused("nbf", NotYet),
         _ => Refused("signature", "cannot be verified"),
     };
@@ -123,13 +124,13 @@ internal sealed class TokenClaims(
             : null;
 
     private static string Reserved(JsonElement claims, string path) =>
-        $"is {Shown(claims, path)}: the orchestrator gives such names to service accounts, schedules, hooks, workers and itself";
+        $"is {Shown(claims, path)}, a name that is reserved for service accounts, schedules, webhooks, workers and the server";
 
     // One line, short, whatever stands there.
     private static string Shown(JsonElement claims, string path)
     {
         if (ClaimMap.Find(claims, path) is not { } value) return claims.TryGetProperty("_claim_names", out _)
-            ? "left out by the issuer, which keeps it elsewhere" : "missing";
+            ? "omitted by the identity provider, which stores it outside the token" : "missing";
         var text = new string([.. value.GetRawText().Where(c => !char.IsControl(c)).Take(101)]);
         return text.Length > 100 ? text[..100] + "..." : text;
     }

@@ -18,14 +18,14 @@ internal sealed class TokenReader(KeyRing keys, TokenClaims claims)
     /// <summary>The actor and the token's end, or why it is refused.</summary>
     public async ValueTask<TokenVerdict> Read(string token, CancellationToken cancellationToken)
     {
-        if (token.Length > MaxToken || token.AsSpan().Count('.') != 2) return Refused("form", "is not a JWT's, or it is too long");
+        if (token.Length > MaxToken || token.AsSpan().Count('.') != 2) return Refused("form", "is not that of a JWT, or the token is too long");
         try
         {
             return await Verify(new JsonWebToken(token), cancellationToken);
         }
         catch (Exception e) when (e is ArgumentException or JsonException or FormatException)
         {
-            return Refused("form", "is not a JWT's, or a registered claim has another type than RFC 7519 gives it");
+            return Refused("form", "is not that of a JWT, or a registered claim does not have the type that RFC 7519 requires");
         }
     }
 
@@ -33,12 +33,12 @@ internal sealed class TokenReader(KeyRing keys, TokenClaims claims)
     {
         using var header = Members(token.EncodedHeader);
         if (string.IsNullOrEmpty(token.Kid) || header.RootElement.TryGetProperty("crit", out _)) return Refused(
-            "header", "names no key, or asks for more than is understood here");
+            "header", "has no key ID, or requires an unsupported extension");
         var key = await keys.Find(token.Kid, cancellationToken);
-        if (key is null) return Refused("signature", "is by a key that the issuer does not publish (CAVRA_JWKS)");
-        if (token.Alg != IssuerKeys.AlgorithmOf(key)) return Refused("header", "names another algorithm than the key is for");
+        if (key is null) return Refused("signature", "uses a key that the identity provider does not publish (CAVRA_JWKS)");
+        if (token.Alg != IssuerKeys.AlgorithmOf(key)) return Refused("header", "specifies an algorithm that does not match the key");
         var result = await Handler.ValidateTokenAsync(token, claims.Rules(key));
-        if (result.Exception is SecurityTokenInvalidSignatureException) return Refused("signature", "is wrong");
+        if (result.Exception is SecurityTokenInvalidSignatureException) return Refused("signature", "is invalid");
         using var payload = Members(token.EncodedPayload);
         return claims.Judge(payload.RootElement, result);
     }

@@ -18,17 +18,17 @@ internal static class DocumentRoutes
         open.Get(
             "/openapi/v1.json",
             context => Answer.Bytes(context, StatusCodes.Status200OK, "application/json", document.Value),
-            new RouteDoc("This document") { AnswerExample = """{"openapi":"3.1.0"}""" }
+            new RouteDoc("Get this OpenAPI document") { AnswerExample = """{"openapi":"3.1.0"}""" }
         );
         open.Get(
             "/schemas/runbook.schema.json",
             context => Answer.Bytes(context, StatusCodes.Status200OK, SchemaType, RunbookSchema.Document),
-            new RouteDoc("JSON Schema of a runbook") { AnswerType = SchemaType, AnswerExample = SchemaExample }
+            new RouteDoc("Get the JSON Schema for runbooks") { AnswerType = SchemaType, AnswerExample = SchemaExample }
         );
         open.Get(
             FrameSchemas.Folder + "{name}",
             Frame,
-            new RouteDoc("JSON Schema of a frame of the agent protocol, e.g. step.output.schema.json")
+            new RouteDoc("Get the JSON Schema for a worker protocol frame, such as step.output.schema.json")
             {
                 AnswerType = SchemaType,
                 AnswerExample = SchemaExample,
@@ -42,6 +42,6 @@ internal static class DocumentRoutes
         if (FrameSchemas.Document((string)context.Request.RouteValues["name"]!) is { } schema)
             return Answer.Bytes(context, StatusCodes.Status200OK, SchemaType, schema);
         var names = string.Join(", ", FrameKind.All.Select(k => k.Name + FrameSchemas.Ending));
-        return ProblemAnswer.Write(context, "not_found", $"There is no such schema. Those of frames are {names}.");
+        return ProblemAnswer.Write(context, "not_found", $"The schema was not found. Available frame schemas: {names}.");
     }
 }

@@ -30,7 +30,7 @@ internal sealed class NamedSchemas
         if (body.Schema is not { } make) return new JsonObject { ["type"] = "object" };
         var schema = make();
         if (!All.TryAdd(body.Name, schema) && !JsonNode.DeepEquals(All[body.Name], schema))
-            throw new InvalidOperationException($"Two bodies would be the schema {body.Name}");
+            throw new InvalidOperationException($"Two request bodies have the same schema name, {body.Name}");
         return To(body.Name);
     }
 
@@ -62,7 +62,7 @@ internal sealed class NamedSchemas
         if (written != node || written is not JsonObject schema || !(type.IsEnum || context.TypeInfo.Kind == JsonTypeInfoKind.Object)) return written;
         var name = WireSchemas.NameOf(type);
         if (!_types.TryAdd(name, type) && _types[name] != type)
-            throw new InvalidOperationException($"{type} and {_types[name]} would both be the schema {name}");
+            throw new InvalidOperationException($"{type} and {_types[name]} have the same schema name, {name}");
         // Within itself a type is a reference before it is written.
         if (!schema.ContainsKey("$ref") && !All.ContainsKey(name)) All[name] = Plain(schema.DeepClone().AsObject(), context.TypeInfo);
         return type != context.TypeInfo.Type || context.PropertyInfo is { IsGetNullable: true } or { IsSetNullable: true }

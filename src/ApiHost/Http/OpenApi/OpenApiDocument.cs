@@ -31,7 +31,7 @@ internal static class OpenApiDocument
             {
                 ["title"] = "Cavra Actors",
                 ["version"] = "1",
-                ["description"] = "Runs an operator's runbook against a ticket and stops for a human where policy says so.",
+                ["description"] = "Runs operational runbooks for tickets, and waits for human approval where policy requires it.",
             },
             ["security"] = new JsonArray(new JsonObject { ["bearer"] = new JsonArray() }),
             ["paths"] = new JsonObject(paths.Select(p => KeyValuePair.Create<string, JsonNode?>(p.Key, p.Value))),
@@ -86,11 +86,12 @@ internal static class OpenApiDocument
                     "header",
                     false,
                     """{"type":"string","minLength":1,"maxLength":255}""",
-                    "Repeats with the same key and body get the first answer again"
+                    "Repeating a request with the same key and body returns the original response"
                 )
             );
         if (isGuarded)
-            parameters.Add(Parameter("If-Match", "header", false, """{"type":"string"}""", "The ETag of what is changed; 412 when it was changed since"));
+            parameters.Add(Parameter("If-Match", "header", false, """{"type":"string"}""",
+                "The ETag of the resource. The request fails with 412 if the resource has changed"));
         return parameters;
     }
 
@@ -157,7 +158,7 @@ internal static class OpenApiDocument
                             ["type"] = "urn:cavra:problem:" + group.First(),
                             ["title"] = Problems.TitleOf(group.First()),
                             ["status"] = group.Key,
-                            ["detail"] = "What was wrong and what to do.",
+                            ["detail"] = "A description of the error and how to fix it.",
                             ["code"] = group.First(),
                             ["trace_id"] = "4bf92f3577b34da6a3ce929d0e0e4736",
                         },
@@ -180,7 +181,7 @@ internal static class OpenApiDocument
             ["application/json"] = new JsonObject
             {
                 ["schema"] = JsonNode.Parse(PlainSchema),
-                ["example"] = new JsonObject { ["code"] = codes[0], ["detail"] = "What was wrong." },
+                ["example"] = new JsonObject { ["code"] = codes[0], ["detail"] = "A description of the error." },
             },
         },
     };

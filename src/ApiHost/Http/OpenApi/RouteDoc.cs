@@ -57,8 +57,8 @@ internal sealed record Field(string Name, string Description, bool Required = fa
     /// <summary>The parameters of every list.</summary>
     public static readonly ImmutableArray<Field> Page =
     [
-        new("limit", "Items on a page; 50 when absent", Schema: """{"type":"integer","minimum":1,"maximum":200}"""),
-        new("cursor", "next_cursor of the page before"),
+        new("limit", "Page size (default: 50)", Schema: """{"type":"integer","minimum":1,"maximum":200}"""),
+        new("cursor", "The next_cursor value from the previous page"),
     ];
 
     /// <summary>Schema of one of some words.</summary>

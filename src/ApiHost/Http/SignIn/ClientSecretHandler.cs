@@ -43,7 +43,7 @@ internal sealed class ClientSecretHandler(string file, Func<CancellationToken, T
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new IOException($"the console's client secret cannot be read from {file} (CAVRA_CONSOLE__CLIENT_SECRET_FILE): {e.Message}", e);
+            throw new IOException($"failed to read the console's client secret from {file} (CAVRA_CONSOLE__CLIENT_SECRET_FILE): {e.Message}", e);
         }
     }
 }

@@ -25,7 +25,8 @@ internal sealed partial class IssuerEvents(ApiSettings settings, BrowserSession 
     {
         var configuration = await context.Options.ConfigurationManager!.GetConfigurationAsync(context.HttpContext.RequestAborted);
         // Another issuer's document would send people, and codes, elsewhere.
-        if (configuration.Issuer != settings.Issuer) throw new InvalidOperationException("its configuration names another issuer than CAVRA_ISSUER");
+        if (configuration.Issuer != settings.Issuer) throw new InvalidOperationException(
+            "the issuer in its discovery document does not match CAVRA_ISSUER");
         context.ProtocolMessage.RedirectUri = IssuerSignIn.CallbackAddress(settings, context.Request);
     }
 
@@ -46,7 +47,7 @@ internal sealed partial class IssuerEvents(ApiSettings settings, BrowserSession 
     public override async Task TicketReceived(TicketReceivedContext context)
     {
         if (await sessions.Accept(context.Properties!, context.HttpContext.RequestAborted) is not null) return;
-        LogAway(logger, "this API does not accept its access token; the line before says which claim");
+        LogAway(logger, "the API rejected its access token; see the previous log entry for the claim that failed");
         await Refuse(context, "token_refused");
     }
 
@@ -64,6 +65,6 @@ internal sealed partial class IssuerEvents(ApiSettings settings, BrowserSession 
     }
 
     /// <summary>Tells operators that sign-in does not work, and why.</summary>
-    [LoggerMessage(5110, LogLevel.Warning, "Nobody can sign in at the issuer: {Reason}")]
+    [LoggerMessage(5110, LogLevel.Warning, "Sign-in through the identity provider failed: {Reason}")]
     public static partial void LogAway(ILogger logger, string reason);
 }

@@ -21,7 +21,7 @@ internal sealed class IssuerSignIn(ApiSettings settings, IOptionsMonitor<OpenIdC
     {
         if (settings.ConsoleClient is null)
         {
-            await ProblemAnswer.Write(context, "not_found", "No issuer to sign in at is configured.");
+            await ProblemAnswer.Write(context, "not_found", "No identity provider is configured for sign-in.");
             return;
         }
 

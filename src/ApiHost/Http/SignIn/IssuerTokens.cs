@@ -30,7 +30,7 @@ internal sealed partial class IssuerTokens(IOptionsMonitor<OpenIdConnectOptions>
             // Only this one says that the refresh token is over; every other failure may pass.
             var error = Parse(text)?.Error;
             var refused = answer.StatusCode == HttpStatusCode.BadRequest && error == "invalid_grant";
-            if (!refused) Failed($"it answered {(int)answer.StatusCode} {IssuerEvents.Line(error ?? "")}");
+            if (!refused) Failed($"it returned {(int)answer.StatusCode} {IssuerEvents.Line(error ?? "")}");
             return new RenewedTokens(null, refused);
         }
         catch (Exception e) when (e is HttpRequestException or IOException or InvalidOperationException
@@ -53,7 +53,7 @@ internal sealed partial class IssuerTokens(IOptionsMonitor<OpenIdConnectOptions>
         }
     }
 
-    [LoggerMessage(5111, LogLevel.Warning, "A console session cannot be renewed at the issuer: {Reason}")]
+    [LoggerMessage(5111, LogLevel.Warning, "Failed to renew a console session with the identity provider: {Reason}")]
     private partial void Failed(string reason);
 }
 

@@ -25,12 +25,12 @@ internal sealed class SignInRoutes(ApiSettings settings, BrowserSession sessions
         open.Get(
             "/session",
             Read,
-            new RouteDoc("Who is signed in at this browser, and how one can sign in") { AnswerExample = Example, Codes = ["forbidden"] }
+            new RouteDoc("Get the signed-in user and the available sign-in methods") { AnswerExample = Example, Codes = ["forbidden"] }
         );
         open.Post(
             "/session",
             SignIn,
-            new RouteDoc("Sign in at this browser: with a token, or as somebody of the development issuer")
+            new RouteDoc("Sign in to the console with a token or a development identity")
             {
                 Body = new("SignInRequest", static body => Given(body)),
                 BodyExample = """{"subject":"operator"}""",
@@ -38,26 +38,27 @@ internal sealed class SignInRoutes(ApiSettings settings, BrowserSession sessions
                 Codes = ["unauthorized", "forbidden"],
             }
         );
-        open.Delete("/session", SignOut, new RouteDoc("Sign out at this browser") { AnswerExample = SignedOut });
+        open.Delete("/session", SignOut, new RouteDoc("Sign out of the console") { AnswerExample = SignedOut });
         open.Get(
             "/issuer",
             issuer.Begin,
-            new RouteDoc("Go to the issuer to sign in")
+            new RouteDoc("Redirect to the identity provider to sign in")
             {
                 Status = 302,
                 AnswerType = "text/html",
-                Query = [new("return", "The console's page to come back to")],
+                Query = [new("return", "The console page to return to after sign-in")],
                 Codes = ["not_found"],
             }
         );
         open.Get(
             "/callback",
             issuer.End,
-            new RouteDoc("Come back from the issuer")
+            new RouteDoc("Complete sign-in after the identity provider redirects back")
             {
                 Status = 302,
                 AnswerType = "text/html",
-                Query = [new("code", "The issuer's code"), new("state", "What the issuer was sent")],
+                Query = [new("code",
+                    "The authorization code from the identity provider"), new("state", "The state value that was sent to the identity provider")],
             }
         );
     }
@@ -84,7 +85,8 @@ internal sealed class SignInRoutes(ApiSettings settings, BrowserSession sessions
         var token = given?.Trim() ?? Mint(subject!);
         if (token is null || await sessions.Begin(context, token) is not { } caller)
         {
-            await ProblemAnswer.Write(context, "unauthorized", subject is null ? "This token is not valid here." : "There is nobody of this name.");
+            await ProblemAnswer.Write(context, "unauthorized", subject is null ? "The token is not valid for this server." : "No development "
+                + "identity has this name.");
             return;
         }
 
@@ -93,9 +95,9 @@ internal sealed class SignInRoutes(ApiSettings settings, BrowserSession sessions
 
     private static (string? Token, string? Subject) Given(JsonBody body)
     {
-        var token = body.Text("token", "A token of the issuer", TokenReader.MaxToken);
-        var subject = body.Name("subject", "A name of dev.json's tokens; development only", 200);
-        if ((token is null) == (subject is null)) body.Fail("token", "give either token or subject");
+        var token = body.Text("token", "A token from the identity provider", TokenReader.MaxToken);
+        var subject = body.Name("subject", "The name of an identity in dev.json (development only)", 200);
+        if ((token is null) == (subject is null)) body.Fail("token", "specify either token or subject");
         return (token, subject);
     }
 
@@ -112,7 +114,7 @@ internal sealed class SignInRoutes(ApiSettings settings, BrowserSession sessions
         context.Response.Headers.CacheControl = "no-store";
         ConsoleOrigin.Restore(context);
         if (ConsoleOrigin.IsOwn(context.Request, settings)) return true;
-        await ProblemAnswer.Write(context, "forbidden", "Only the console's own page may ask this.");
+        await ProblemAnswer.Write(context, "forbidden", "This request is allowed only from the console.");
         return false;
     }
 
@@ -138,12 +140,12 @@ internal sealed class SignInRoutes(ApiSettings settings, BrowserSession sessions
     private string? WhyNot(HttpContext context)
     {
         if (!settings.IsDevelopment)
-            return "This installation has an issuer of its own.";
+            return "Development identities are unavailable because this instance uses an identity provider.";
         if (!ConsoleOrigin.IsLocalName(context.Request))
-            return "Development identities are given at http://127.0.0.1 and http://localhost only. Sign in with a token.";
+            return "Development identities are available only at http://127.0.0.1 and http://localhost. Sign in with a token.";
         return settings.DevelopmentAnywhere || LocalPeer.IsOwner(context.Connection)
             ? null
-            : "This browser runs as another user than the API. Sign in with a token of dev.json.";
+            : "The browser and the server are running as different operating system users. Sign in with a token from dev.json.";
     }
 
     private Task Tell(HttpContext context, BrowserToken signedIn, string? signOut = null)

@@ -65,14 +65,14 @@ internal sealed class PolledChannels : IHostedService
         var (channel, link) = (poll.Channel, poll.Channel.Link);
         if (name is not null && since > channel.Last)
         {
-            await ProblemAnswer.Invalid(context, "since", $"must be the last answer's next, at most {channel.Last}");
+            await ProblemAnswer.Invalid(context, "since", $"must be the 'next' value from the previous response (at most {channel.Last})");
             return;
         }
 
         await poll.Heard(context);
         if (!await channel.Accept(Read(link, frames), AcceptBound))
         {
-            await ProblemAnswer.Write(context, "overloaded", "Frames of earlier requests still wait to be taken. Send these again.");
+            await ProblemAnswer.Write(context, "overloaded", "Frames from earlier requests are still being processed. Resend these frames.");
             return;
         }
 
@@ -109,7 +109,7 @@ internal sealed class PolledChannels : IHostedService
         });
 
     private static Task Closed(HttpContext context, string reason) => ProblemAnswer.Write(
-        context, "channel_closed", $"The channel has ended: {reason}. Register, open another, and send again what was not acknowledged.");
+        context, "channel_closed", $"The channel is closed: {reason}. Register again, open a new channel and resend any unacknowledged frames.");
 
     private async Task<OpenPoll?> Find(HttpContext context, AgentIdentity identity, string? name)
     {

@@ -48,20 +48,20 @@ public sealed partial class LoginCertifier(IGrainFactory grains, ILoginSigner si
             if (permit.Refusal is { } refused) return ([], refused);
             var host = permit.Step!.Hosts[0];
             if (host.Way.FirstOrDefault(h => h.Name == request.Login) is not { Certificate: true } login)
-                return ([], Refusal.Of("no_such_host", $"{request.Login} takes no certificate, or is not on the way to {host.Name}"));
+                return ([], Refusal.Of("no_such_host", $"{request.Login} does not use certificate login, or is not a jump host for {host.Name}"));
             if (request.Call == CertifiedCall.Files && (request.Run.IsRollback || permit.Step.Keep.IsDefaultOrEmpty))
-                return ([], Refusal.Of("stale_assignment", "the step keeps no files"));
+                return ([], Refusal.Of("stale_assignment", "the step has no artifacts"));
             if (request.Call == CertifiedCall.Preview && (request.Run.IsRollback || permit.Step.Preview is null))
                 return ([], Refusal.Of("stale_assignment", "the step has no preview"));
             var certificate = Certificate(permit, request, host, login);
             using var correlation = VaultCorrelation.BeginStep(
                 request.Run.SessionId.Value, request.Run.StepNumber, request.Run.Attempt, ("worker", worker.Value), ("host", login.Name));
             var signed = await signer.Sign(permit.Tenant, certificate, request.PublicKey);
-            if (signed.IsEmpty) return ([], Refusal.Of("credential_error", "there is no SSH CA yet: make it with cavra host ca"));
+            if (signed.IsEmpty) return ([], Refusal.Of("credential_error", "no SSH CA exists yet; create one with cavra host ca"));
             var receipt = (await session.Report(worker, [Frame(request, login, certificate, signed)]))[0];
             return receipt.Accepted
                 ? ([.. signed.Select(s => s.Line)], null)
-                : ([], Refusal.Of(receipt.Code ?? "stale_assignment", "the run went on meanwhile"));
+                : ([], Refusal.Of(receipt.Code ?? "stale_assignment", "the run is no longer at this step"));
         }
         catch (Exception e) when (e is SealedValueException or SecretMemoryException or VaultException)
         {
@@ -69,7 +69,7 @@ public sealed partial class LoginCertifier(IGrainFactory grains, ILoginSigner si
         }
         catch (Exception e) when (Outage.Is(e))
         {
-            return ([], Refusal.Of("unavailable", "the session cannot be reached"));
+            return ([], Refusal.Of("unavailable", "the run is unreachable"));
         }
     }
 
@@ -125,6 +125,7 @@ public sealed partial class LoginCertifier(IGrainFactory grains, ILoginSigner si
     private static string Plain(string text) =>
         string.Concat(text.Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_' or '@' or ':' or '/' or '+' ? c : '_'));
 
-    [LoggerMessage(5406, LogLevel.Warning, "worker {WorkerId} gets no certificate for session {SessionId} step {StepNumber} at {Host}: {Code}")]
+    [LoggerMessage(5406, LogLevel.Warning,
+        "Denied an SSH certificate to worker {WorkerId} for run {SessionId}, step {StepNumber}, host {Host}: {Code}")]
     private partial void LogRefused(string workerId, long sessionId, int stepNumber, string host, string code);
 }

@@ -22,9 +22,10 @@ public sealed class VaultSigner : ILoginSigner
     {
         if (configuration["VAULT:SSH_ROLE"] is not { Length: > 0 } role) return null;
         if (role.Trim('/').LastIndexOf('/') < 1) throw new VaultSettingException("SSH_ROLE", "must be MOUNT/ROLE, such as ssh/cavra");
-        if (string.IsNullOrWhiteSpace(configuration["VAULT:ADDRESS"])) throw new VaultSettingException("ADDRESS", "is missing: SSH_ROLE is set");
+        if (string.IsNullOrWhiteSpace(configuration["VAULT:ADDRESS"])) throw new VaultSettingException("ADDRESS", "is required when SSH_ROLE is set");
         var identity = vault.SshSigner
-            ?? throw new VaultSettingException("SSH_TOKEN_FILE", "is missing: SSH_ROLE needs it or a server login (CAVRA_VAULT__SERVER__AUTH)");
+            ?? throw new VaultSettingException("SSH_TOKEN_FILE",
+                "is required when SSH_ROLE is set and there is no server login (CAVRA_VAULT__SERVER__AUTH)");
         return new VaultSigner(identity, role.Trim('/'));
     }
 
@@ -51,7 +52,8 @@ public sealed class VaultSigner : ILoginSigner
     {
         // Names of tenants come from tokens. One with a slash would lead to the mount of another.
         if (_role.Contains(TenantMark, StringComparison.Ordinal) && !tenant.Value.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_'))
-            throw new VaultException("the tenant's name cannot stand in CAVRA_VAULT__SSH_ROLE: it has more than letters, digits, - and _");
+            throw new VaultException(
+                "the tenant name cannot be used in CAVRA_VAULT__SSH_ROLE because it contains characters other than letters, digits, - and _");
         var place = _role.Replace(TenantMark, tenant.Value, StringComparison.Ordinal);
         var at = place.LastIndexOf('/');
         return (place[..at], place[(at + 1)..]);

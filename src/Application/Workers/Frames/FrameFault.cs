@@ -38,7 +38,7 @@ public sealed partial record FrameFault(string Path, string Expected)
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            return new("$", "JSON in UTF-8 with no member twice");
+            return new("$", "UTF-8 JSON without duplicate keys");
         }
     }
 

@@ -94,9 +94,10 @@ public static class RetryRules
         var failedAt = progress.FailedAt!.Value;
         var next = failedAt.AddMinutes(delay);
         var (action, reason) =
-            progress.Failures >= policy.MaxRetryAttempts ? ("suppress", $"failed {progress.Failures} times; {policy.MaxRetryAttempts} are the most")
-            : now < next ? ("wait", $"{delay} minutes from the last failure have not passed")
-            : ("retry", "the delivery failed and may be tried again");
+            progress.Failures >= policy.MaxRetryAttempts ? ("suppress",
+                $"failed {progress.Failures} times; the limit is {policy.MaxRetryAttempts} attempts")
+            : now < next ? ("wait", $"the retry delay of {delay} minutes since the last failure has not elapsed")
+            : ("retry", "the delivery failed and can be retried");
         return new(
             delivery.DeliveryId,
             delivery.AuditId,

@@ -90,7 +90,7 @@ public static class HandoffRules
         var terms = handoff.Terms ?? new();
         var because = terms.IsBlocked
             ? "The handoff is blocked" + (terms.Blockers.IsEmpty ? "." : $": {string.Join(", ", terms.Blockers)}.")
-            : "The check is required, and no worker target covers it.";
+            : "The check is required, but no worker target covers it.";
         return
         [
             .. handoff.Targets.Distinct(StringComparer.Ordinal).Select(t => new HandoffCheck(t, "planned", null, null, null, now, [])),
@@ -104,8 +104,8 @@ public static class HandoffRules
     {
         // Begun by the first release, which did not note what it looked at: the next run says it.
         null => check,
-        { RunbookVersion: null, RunbookId: var runbook } => check with { Status = "blocked", Detail = $"There is no runbook {runbook}." },
-        { WorkerId: null } => check with { Status = "blocked", Detail = check.Detail ?? "No worker offers what the check needs." },
+        { RunbookVersion: null, RunbookId: var runbook } => check with { Status = "blocked", Detail = $"Runbook {runbook} was not found." },
+        { WorkerId: null } => check with { Status = "blocked", Detail = check.Detail ?? "No worker meets the check's requirements." },
         _ => check with { Status = "ready", Detail = null },
     };
 

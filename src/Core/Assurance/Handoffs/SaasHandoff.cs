@@ -21,7 +21,7 @@ public sealed record SaasHandoff(
     ImmutableArray<string> Blockers)
 {
     private const string Checks = "required_checks", Targets = "worker_targets";
-    private const string ChecksText = "The worker targets when absent; all seven without any";
+    private const string ChecksText = "The required checks (default: the worker targets, or all seven checks if there are none)";
 
     /// <summary>What a worker may do.</summary>
     public static readonly ImmutableArray<string> Modes = ["dry_run", "shadow", "live", "unknown"];
@@ -38,17 +38,17 @@ public sealed record SaasHandoff(
         var checks = fields.Labels(asked ?? Checks, ChecksText, SaasContract.Checks);
         fields.Know("automation_scope", "automation_cadence", "interval_minutes");
         return new(
-            fields.Label("tenant_id", tenant is null ? "The tenant" : "A label; the token's tenant when absent", tenant),
-            fields.Label("requested_by", "community when absent", "community"),
-            fields.Label("deployment_environment", "production when absent", "production"),
-            fields.Exactly("worker_mode", "dry_run when absent", "dry_run", Modes.AsSpan()),
+            fields.Label("tenant_id", tenant is null ? "The tenant ID" : "A label for the tenant (default: the token's tenant)", tenant),
+            fields.Label("requested_by", "The requester (default: community)", "community"),
+            fields.Label("deployment_environment", "The deployment environment (default: production)", "production"),
+            fields.Exactly("worker_mode", "The worker mode (default: dry_run)", "dry_run", Modes.AsSpan()),
             fields.Labels(Checks, ChecksText, checks),
-            fields.Labels(Targets, "The required checks when absent", checks),
-            fields.Exactly("handoff_status", "requires_private_service when absent", "requires_private_service", Statuses.AsSpan()),
-            fields.Label("scheduler_ref", "A label", "scheduler-pending"),
-            fields.Label("evidence_sink_ref", "A label", "evidence-sink-pending"),
-            fields.Label("retry_policy_ref", "A label", "retry-policy-pending"),
-            fields.Label("worker_owner", "A label", "operations-owner"),
+            fields.Labels(Targets, "The worker targets (default: the required checks)", checks),
+            fields.Exactly("handoff_status", "The handoff status (default: requires_private_service)", "requires_private_service", Statuses.AsSpan()),
+            fields.Label("scheduler_ref", "A label that identifies the scheduler", "scheduler-pending"),
+            fields.Label("evidence_sink_ref", "A label that identifies the evidence sink", "evidence-sink-pending"),
+            fields.Label("retry_policy_ref", "A label that identifies the retry policy", "retry-policy-pending"),
+            fields.Label("worker_owner", "The owner of the workers", "operations-owner"),
             [
                 .. fields.Labels("blockers", SaasAutomation.BlockersText),
                 .. SaasAutomation.Blocked(fields, checks).Select(status => $"{status} is blocked"),
@@ -84,8 +84,8 @@ public sealed record SaasAutomation(
         "closeout_retry_status",
     ];
 
-    internal const string BlockersText = "What stands against it";
-    private const string StatusText = "How far it is";
+    internal const string BlockersText = "Issues that block the request";
+    private const string StatusText = "The readiness status";
 
     /// <summary>What they may say.</summary>
     public static readonly ImmutableArray<string> StatusWords = ["ready", "scheduled", "enabled", "automated", "blocked", "unknown"];
@@ -101,11 +101,11 @@ public sealed record SaasAutomation(
     /// <summary>Reads the fields.</summary>
     /// <exception cref="ContractViolationException">One of them is wrong.</exception>
     public static SaasAutomation Read(PublicFields fields) => new(
-        fields.Label("tenant_id", "The tenant"),
-        fields.Label("requested_by", "community when absent", "community"),
-        fields.Label("automation_scope", "trial-to-paid-customer-scale when absent", "trial-to-paid-customer-scale"),
-        fields.Label("automation_cadence", "daily when absent", "daily"),
-        fields.Labels("required_checks", "All seven when absent", SaasContract.Checks),
+        fields.Label("tenant_id", "The tenant ID"),
+        fields.Label("requested_by", "The requester (default: community)", "community"),
+        fields.Label("automation_scope", "The automation scope (default: trial-to-paid-customer-scale)", "trial-to-paid-customer-scale"),
+        fields.Label("automation_cadence", "The automation cadence (default: daily)", "daily"),
+        fields.Labels("required_checks", "The required checks (default: all seven)", SaasContract.Checks),
         [.. StatusFields.Select(f => KeyValuePair.Create(f, fields.Exactly(f, StatusText, "unknown", StatusWords.AsSpan())))],
         fields.Labels("blockers", BlockersText));
 }

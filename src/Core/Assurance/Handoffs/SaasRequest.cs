@@ -18,11 +18,11 @@ public static class SaasRequest
     public static MapShape Shape(Action<PublicFields> fields) => new("",
     [
         .. PublicFields.Shape(fields).Fields,
-        new("schema_version", new ChoiceShape("Of the contract's document", [.. Schemas])),
+        new("schema_version", new ChoiceShape("The schema version of the contract document", [.. Schemas])),
         new("operation", new ChoiceShape("The contract's operation", SaasContract.Automation, SaasContract.Handoff)),
-        new(Payload, new TableShape("The contract's document has the fields in here", new AnyShape(""), int.MaxValue)),
-        new(Request, new TableShape("With response: a pair that the contract answered", new AnyShape(""), int.MaxValue)),
-        new(Response, new TableShape("The pair's other half", new AnyShape(""), int.MaxValue)),
+        new(Payload, new TableShape("The request fields, when sent as a contract document", new AnyShape(""), int.MaxValue)),
+        new(Request, new TableShape("The request of a request and response pair returned by the contract", new AnyShape(""), int.MaxValue)),
+        new(Response, new TableShape("The response of that pair", new AnyShape(""), int.MaxValue)),
     ]);
 
     /// <summary>What the contract writes around the fields, and what asks for nothing.</summary>
@@ -65,7 +65,7 @@ public static class SaasRequest
             Check(field, at);
             var isNew = found.TryAdd(field.Name, new(JsonNode.Parse(field.Value.GetRawText()), at + field.Name, at.Length == 0));
             if (!isNew && !at.StartsWith(Response, StringComparison.Ordinal) && !found[field.Name].Is(field.Value))
-                throw Wrong(at + field.Name, $"says something else than {found[field.Name].Place}");
+                throw Wrong(at + field.Name, $"conflicts with {found[field.Name].Place}");
         }
 
         foreach (var name in parts)

@@ -85,11 +85,11 @@ public static class WorkerHealthRules
             ?? 0;
         ImmutableArray<HealthAlert> alerts =
         [
-            .. Alert(missed, "critical", "missed_worker_run", "No run of the audit retry worker within the time in which one was expected."),
+            .. Alert(missed, "critical", "missed_worker_run", "The audit retry worker did not run within the expected interval."),
             .. Alert(failed, "critical", "failed_worker_run", "The last run of the audit retry worker failed."),
-            .. Alert(retryable > 0, "warning", "retryable_deliveries", $"{retryable} failed audit deliveries can be tried again."),
+            .. Alert(retryable > 0, "warning", "retryable_deliveries", $"{retryable} failed audit deliveries can be retried."),
             .. Alert(failing.Length > 0, "warning", "connector_failure", $"{failing.Length} audit deliveries have not reached all their connectors."),
-            .. Alert(stale, "warning", "stale_retry_plan", "There is no retry plan, or it is too old."),
+            .. Alert(stale, "warning", "stale_retry_plan", "The retry plan is missing or stale."),
             .. Alert(disabled, "warning", "disabled_schedule", "The schedule of the audit retry worker is disabled."),
         ];
         return new(
@@ -163,11 +163,11 @@ public static class WorkerHealthRules
     private static string Advice(string category) =>
         category switch
         {
-            "missed_worker_run" => "Run the worker: a run by hand also starts its schedule.",
-            "failed_worker_run" => "Look at the last run and run the worker again.",
-            "retryable_deliveries" => "Accept the retries of the newest plan, then let the worker run live.",
-            "connector_failure" => "Look at the failed deliveries: the connector's address, credentials and answers.",
-            "stale_retry_plan" => "Make a new retry plan.",
+            "missed_worker_run" => "Run the worker. A manual run also starts its schedule.",
+            "failed_worker_run" => "Review the last run, then run the worker again.",
+            "retryable_deliveries" => "Accept the retries in the latest plan, then run the worker in live mode.",
+            "connector_failure" => "Review the failed deliveries, and check the connector's URL, credentials and responses.",
+            "stale_retry_plan" => "Create a new retry plan.",
             _ => "Enable the worker's schedule again.",
         };
 }

@@ -26,5 +26,5 @@ public static class VoteRight
     /// <summary>What is said where nobody was asked, because the requester changed something alone; null for any other run.</summary>
     /// <param name="breakGlass">What the run names as its break-glass.</param>
     public static string? NobodyAsked(string? breakGlass) =>
-        breakGlass?.StartsWith(Alone, StringComparison.Ordinal) == true ? $"nobody was asked: emergency change {breakGlass}" : null;
+        breakGlass?.StartsWith(Alone, StringComparison.Ordinal) == true ? $"approval bypassed: emergency change {breakGlass}" : null;
 }

@@ -23,7 +23,7 @@ public sealed class ChainWalk(TenantId tenant, SessionId session, bool isArchive
         if (stored.EventId != expected)
             return new(
                 expected,
-                stored.EventId > expected ? $"event {expected} is missing" : $"event {stored.EventId} stands where {expected} belongs"
+                stored.EventId > expected ? $"event {expected} is missing" : $"found event {stored.EventId} where event {expected} was expected"
             );
         if (isArchived && IsRemoved(stored))
         {
@@ -32,7 +32,7 @@ public sealed class ChainWalk(TenantId tenant, SessionId session, bool isArchive
         }
 
         _previous = EventChain.Next(_previous, stored);
-        return _previous.AsSpan().SequenceEqual(stored.Hash.AsSpan()) ? null : new(expected, $"event {expected} is not what was written");
+        return _previous.AsSpan().SequenceEqual(stored.Hash.AsSpan()) ? null : new(expected, $"event {expected} was modified after it was written");
     }
 
     /// <summary>Whether retention removed what an output event held.</summary>
@@ -42,5 +42,5 @@ public sealed class ChainWalk(TenantId tenant, SessionId session, bool isArchive
     /// <summary>Holds the end against the head that is kept elsewhere: a chain that was cut off holds in itself.</summary>
     public ChainBreak? End(ImmutableArray<byte> head) => head.AsSpan().SequenceEqual(_previous.AsSpan())
         ? null
-        : new(Last + 1, $"the session's head does not follow event {Last}: later events are missing or it was changed");
+        : new(Last + 1, $"the run's chain head does not match event {Last}: later events are missing or the head was modified");
 }

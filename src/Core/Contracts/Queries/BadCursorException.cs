@@ -13,5 +13,5 @@ public sealed class BadCursorException : Exception
 
     /// <summary>Creates the error with the usual message.</summary>
     public BadCursorException()
-        : base("cursor: not a cursor of this list; leave it out to start anew") { }
+        : base("cursor: not a valid cursor for this list; omit it to start from the first page") { }
 }

@@ -16,5 +16,5 @@ public sealed class StoreUnavailableException : Exception
 
     /// <summary>Creates the error with the usual message.</summary>
     public StoreUnavailableException()
-        : base("The database cannot be reached for now.") { }
+        : base("The database is temporarily unreachable.") { }
 }

@@ -12,7 +12,7 @@ namespace Cavra.Actors.Runbooks;
 public sealed record RunbookRetirement(string By, DateTimeOffset At, string? Reason)
 {
     /// <summary>The same for people.</summary>
-    public string Tell(string runbookId) => $"{runbookId} was retired by {By} on {At:yyyy-MM-dd}{(Reason is { } reason ? $": {reason}" : "")}.";
+    public string Tell(string runbookId) => $"{runbookId} was archived by {By} on {At:yyyy-MM-dd}{(Reason is { } reason ? $": {reason}" : "")}.";
 }
 
 /// <summary>What somebody does to a runbook as a whole.</summary>

@@ -18,7 +18,7 @@ public sealed class ScheduleInputsJsonConverter : JsonConverter<ScheduleInputs>
     public override ScheduleInputs Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
     {
         using var document = JsonDocument.ParseValue(ref reader);
-        if (document.RootElement.ValueKind != JsonValueKind.Object) throw new JsonException("inputs are an object");
+        if (document.RootElement.ValueKind != JsonValueKind.Object) throw new JsonException("inputs must be an object");
         var inputs = document.RootElement.EnumerateObject();
         return new(inputs.ToImmutableSortedDictionary(p => p.Name, p => p.Value.GetRawText(), StringComparer.Ordinal));
     }

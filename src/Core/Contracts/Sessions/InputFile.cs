@@ -2,11 +2,11 @@ using System.Text.Json.Serialization;
 
 namespace Cavra.Actors.Sessions;
 
-/// <summary>A file that a run was given as an input. Its content is stored by its digest, and stands in no plan and no event.</summary>
+/// <summary>A file passed to a run as an input. The content is stored by digest and never appears in plans or events.</summary>
 /// <param name="Input">The input's name in the runbook.</param>
-/// <param name="Name">Its name where it came from.</param>
-/// <param name="Size">Bytes.</param>
-/// <param name="Sha256">Digest of its content, lower-case hex.</param>
+/// <param name="Name">The original file name.</param>
+/// <param name="Size">Size in bytes.</param>
+/// <param name="Sha256">The SHA-256 digest of the content, in lowercase hex.</param>
 [GenerateSerializer, Alias("cavra.input-file"), Immutable]
 public sealed record InputFile(string Input, string Name, long Size, string Sha256)
 {

@@ -1,9 +1,12 @@
 namespace Cavra.Actors.Sessions;
 
-/// <summary>A file that a step left and that is stored with its run. Events have its digest; the content is stored by it.</summary>
-/// <param name="Name">Its path in the step's folder, without a leading slash.</param>
-/// <param name="Size">Bytes.</param>
-/// <param name="Sha256">Digest of its content, lower-case hex.</param>
+/// <summary>
+/// An artifact: a file that a step produced and that is stored with the run. Events contain its digest, which also identifies the stored
+/// content.
+/// </summary>
+/// <param name="Name">The path in the step's folder, without a leading slash.</param>
+/// <param name="Size">Size in bytes.</param>
+/// <param name="Sha256">The SHA-256 digest of the content, in lowercase hex.</param>
 [GenerateSerializer, Alias("cavra.kept-file"), Immutable]
 public sealed partial record KeptFile(string Name, long Size, string Sha256)
 {

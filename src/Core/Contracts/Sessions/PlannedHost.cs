@@ -2,20 +2,20 @@ using System.Text.Json.Serialization;
 
 namespace Cavra.Actors.Sessions;
 
-/// <summary>A host of the inventory, frozen when the plan was made: what people approve is what is connected to.</summary>
+/// <summary>An inventory host, captured when the plan was created so that the step connects to exactly the host that was approved.</summary>
 [GenerateSerializer, Alias("cavra.planned-host"), Immutable]
 public sealed record PlannedHost
 {
-    /// <summary>Its name in the inventory.</summary>
+    /// <summary>The host's name in the inventory.</summary>
     [Id(0)] public required string Name { get; init; }
 
-    /// <summary>Host name or IP address.</summary>
+    /// <summary>Hostname or IP address.</summary>
     [Id(1)] public required string Address { get; init; }
 
-    /// <summary>TCP port of its SSH server.</summary>
+    /// <summary>The SSH port.</summary>
     [Id(2)] public int Port { get; init; } = 22;
 
-    /// <summary>Account that logs in.</summary>
+    /// <summary>The SSH user.</summary>
     [Id(3)] public required string User { get; init; }
 
     /// <summary>Credential that holds the private key; empty with <see cref="Certificate"/>.</summary>
@@ -24,27 +24,27 @@ public sealed record PlannedHost
     /// <summary>Accepted host keys, each <c>TYPE BASE64</c>.</summary>
     [Id(5)] public required ImmutableArray<string> HostKeys { get; init; }
 
-    /// <summary>The host to connect through, or null.</summary>
+    /// <summary>The jump host, or null.</summary>
     [Id(6), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PlannedHost? Jump { get; init; }
 
-    /// <summary>The program by which the account becomes another one there.</summary>
+    /// <summary>The privilege escalation program.</summary>
     [Id(7), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public BecomeMethod BecomeMethod { get; init; }
 
-    /// <summary>Credential with the password that this program asks for; null when it asks for none, or the step needs it not.</summary>
+    /// <summary>The credential that contains the privilege escalation password. Null if no password is needed.</summary>
     [Id(8), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? BecomeCredential { get; init; }
 
-    /// <summary>Whether steps log in by a certificate, for minutes and the approved script alone.</summary>
+    /// <summary>Whether steps log in with a short-lived certificate that allows only the approved script.</summary>
     [Id(9), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Certificate { get; init; }
 
-    /// <summary>Addresses and networks from which such a certificate counts, with commas between them; null for all.</summary>
+    /// <summary>Comma-separated source addresses and networks allowed to use the certificate. Null allows all.</summary>
     [Id(10), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? LoginFrom { get; init; }
 
-    /// <summary>Its labels, for a step whose program takes groups and variables from them; else null.</summary>
+    /// <summary>The host's labels, if the step's program derives groups and variables from them. Otherwise null.</summary>
     [Id(11), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableSortedDictionary<string, string>? Labels { get; init; }
 
@@ -66,10 +66,10 @@ public sealed record PlannedHost
     }
 }
 
-/// <summary>How a step goes from host to host.</summary>
-/// <param name="AtOnce">Most hosts at the same time.</param>
-/// <param name="StopAfter">Failed hosts after which no further host is begun.</param>
-/// <param name="Canary">Hosts that must succeed before the others are begun.</param>
+/// <summary>How a step rolls out across its hosts.</summary>
+/// <param name="AtOnce">The maximum number of hosts that run in parallel.</param>
+/// <param name="StopAfter">The number of failed hosts after which no more hosts are started.</param>
+/// <param name="Canary">The number of hosts that must succeed before the others start.</param>
 [GenerateSerializer, Alias("cavra.rollout"), Immutable]
 public sealed record Rollout(int AtOnce, int StopAfter, int Canary)
 {
@@ -77,41 +77,41 @@ public sealed record Rollout(int AtOnce, int StopAfter, int Canary)
     public const string StopCapability = "pause-between-hosts";
 }
 
-/// <summary>Where one host of a step stands.</summary>
+/// <summary>The status of a step on one host.</summary>
 [GenerateSerializer, Alias("cavra.host-progress"), Immutable]
 public sealed record HostProgress
 {
-    /// <summary>Its name in the inventory.</summary>
+    /// <summary>The host's name in the inventory.</summary>
     [Id(0)] public required string Host { get; init; }
 
-    /// <summary>The states of a step, for this host alone.</summary>
+    /// <summary>The step's state on this host.</summary>
     [Id(1)] public StepState State { get; init; }
 
-    /// <summary>What is known of the effect; null before the end.</summary>
+    /// <summary>The known outcome. Null until the command finishes.</summary>
     [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public StepOutcome? Outcome { get; init; }
 
-    /// <summary>Why it failed.</summary>
+    /// <summary>The reason for the failure.</summary>
     [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public StepReason? Reason { get; init; }
 
-    /// <summary>The command's exit code there.</summary>
+    /// <summary>The command's exit code on this host.</summary>
     [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? ExitCode { get; init; }
 
-    /// <summary>Milliseconds from connecting to the end.</summary>
+    /// <summary>Milliseconds from connecting to the host until the command finished.</summary>
     [Id(5), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? ExecutionMs { get; init; }
 
-    /// <summary>Plain words, never a secret.</summary>
+    /// <summary>A human-readable explanation. It never contains secrets.</summary>
     [Id(6), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Detail { get; init; }
 
-    /// <summary>What the step found there for later steps. Absent: nothing.</summary>
+    /// <summary>The step's outputs on this host, for use in later steps. Omitted if there are none.</summary>
     [Id(7), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<NamedValue> Outputs { get; init; }
 
-    /// <summary>Files that the step keeps of this host. Absent: none.</summary>
+    /// <summary>The artifacts collected from this host. Omitted if there are none.</summary>
     [Id(8), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<KeptFile> KeptFiles { get; init; }
 

@@ -3,11 +3,11 @@ using Cavra.Actors.Policy;
 
 namespace Cavra.Actors.Sessions;
 
-/// <summary>One step of a plan: exactly what will run, under which rules.</summary>
+/// <summary>One step of a plan: exactly what runs, and the rules that apply to it.</summary>
 [GenerateSerializer, Alias("cavra.planned-step"), Immutable]
 public sealed record PlannedStep
 {
-    /// <summary>1..n across phases.</summary>
+    /// <summary>The step number, counted from 1 across all phases.</summary>
     [Id(0)] public required int Number { get; init; }
 
     /// <summary>The step's name in the runbook.</summary>
@@ -16,7 +16,7 @@ public sealed record PlannedStep
     /// <summary>Precheck, main or postcheck.</summary>
     [Id(2)] public required StepPhase Phase { get; init; }
 
-    /// <summary>What runs, inputs in place.</summary>
+    /// <summary>The command, with input values substituted.</summary>
     [Id(3)] public required StepCommand Command { get; init; }
 
     /// <summary>Seconds until the process tree is killed.</summary>
@@ -25,58 +25,58 @@ public sealed record PlannedStep
     /// <summary>The working directory inside the sandbox.</summary>
     [Id(5)] public string WorkingDirectory { get; init; } = "/work";
 
-    /// <summary>How much it can harm.</summary>
+    /// <summary>The step's potential impact.</summary>
     [Id(6)] public BlastRadius BlastRadius { get; init; }
 
-    /// <summary>Always a human's decision.</summary>
+    /// <summary>Whether the step always requires human approval.</summary>
     [Id(7)] public bool Critical { get; init; }
 
-    /// <summary>Destroys something; two approvals.</summary>
+    /// <summary>Whether the step is destructive, which requires two approvals.</summary>
     [Id(8)] public bool Destructive { get; init; }
 
-    /// <summary>May run again without harm.</summary>
+    /// <summary>Whether the step is safe to run more than once.</summary>
     [Id(9)] public bool Idempotent { get; init; }
 
-    /// <summary>Cannot be taken back.</summary>
+    /// <summary>Whether the step is impossible to roll back.</summary>
     [Id(10)] public bool Irreversible { get; init; }
 
-    /// <summary>Rolled back as soon as it fails.</summary>
+    /// <summary>Whether the step is rolled back as soon as it fails.</summary>
     [Id(11)] public bool RequiresRollback { get; init; }
 
-    /// <summary>How it is taken back, if it can be.</summary>
+    /// <summary>The step's rollback, if it has one.</summary>
     [Id(12)] public RollbackAction? Rollback { get; init; }
 
-    /// <summary>Retries after the first run.</summary>
+    /// <summary>The number of retries after the first attempt.</summary>
     [Id(13)] public int MaxRetries { get; init; }
 
     /// <summary>Seconds between a failure and its retry.</summary>
     [Id(14)] public int RetryBackoffSeconds { get; init; } = 5;
 
-    /// <summary>What follows when retries are used up; never weaker than the profile.</summary>
+    /// <summary>The action to take after the last retry fails. It is never less strict than the profile requires.</summary>
     [Id(15)] public OnFailure OnFailure { get; init; }
 
-    /// <summary>Credentials that the step may use, by id.</summary>
+    /// <summary>The credentials that the step can use, by ID.</summary>
     [Id(16)] public ImmutableArray<CredentialUse> Credentials { get; init; } = [];
 
-    /// <summary>What a good end looks like.</summary>
+    /// <summary>The conditions for success.</summary>
     [Id(17)] public StepExpectation Expect { get; init; } = new(0, null);
 
-    /// <summary>Host paths bound read-write.</summary>
+    /// <summary>Paths on the worker that are mounted read-write.</summary>
     [Id(18)] public ImmutableArray<string> Writable { get; init; } = [];
 
-    /// <summary>host:port targets that it may reach.</summary>
+    /// <summary>The host:port destinations that the step can reach.</summary>
     [Id(19)] public ImmutableArray<string> Network { get; init; } = [];
 
     /// <summary>Declared targets for locks and budgets.</summary>
     [Id(20)] public ImmutableArray<string> Targets { get; init; } = [];
 
-    /// <summary>How often it may act on a target, if limited.</summary>
+    /// <summary>The limit on how often the step can act on a target, if any.</summary>
     [Id(21)] public ActionBudget? ActionBudget { get; init; }
 
     /// <summary>The sandbox profile's name.</summary>
     [Id(22)] public required string SandboxProfile { get; init; }
 
-    /// <summary>The policy decision, shown before and enforced.</summary>
+    /// <summary>The policy decision, which is shown in advance and enforced.</summary>
     [Id(23)] public required PolicyDecision Decision { get; init; }
 
     /// <summary>The policy decision on the rollback command, if there is one.</summary>
@@ -85,7 +85,7 @@ public sealed record PlannedStep
     /// <summary><c>none</c>, <c>automatic</c>, or the quorum.</summary>
     [Id(25)] public string ApprovalPolicy { get; init; } = "none";
 
-    /// <summary>The quorum that a human gate on this step needs, also a retry's; <c>1 of approver</c> by default.</summary>
+    /// <summary>The quorum required to approve this step or a retry of it. The default is <c>1 of approver</c>.</summary>
     [Id(26)] public string Quorum { get; init; } = "1 of approver";
 
     /// <summary>SHA-256 (hex) of exactly what will run.</summary>
@@ -94,56 +94,56 @@ public sealed record PlannedStep
     /// <summary>SHA-256 (hex) of exactly what the rollback will run, if there is one.</summary>
     [Id(28)] public string? RollbackDigest { get; init; }
 
-    /// <summary>Where it acts: the name of its connector. Null: <c>command</c>, a private sandbox on the worker.</summary>
+    /// <summary>The name of the step's connector. Null means <c>command</c>, a private sandbox on the worker.</summary>
     [Id(29), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Connector { get; init; }
 
-    /// <summary>The hosts that it acts on, in the order in which they are begun. Default: it names none.</summary>
+    /// <summary>The target hosts, in start order. Omitted if there are none.</summary>
     [Id(30), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<PlannedHost> Hosts { get; init; }
 
-    /// <summary>How it goes from host to host; null without hosts.</summary>
+    /// <summary>How the step rolls out across its hosts. Null if it has no hosts.</summary>
     [Id(31), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Rollout? Rollout { get; init; }
 
-    /// <summary>Units that it may start, stop, restart and reload on the worker's machine. Default: none.</summary>
+    /// <summary>The units that the step can start, stop, restart and reload on the worker's machine. Default: none.</summary>
     [Id(32), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<string> Services { get; init; }
 
-    /// <summary>The name by which later steps read its outputs; null when none can.</summary>
+    /// <summary>The ID that later steps use to read this step's outputs, or null.</summary>
     [Id(33), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? StepId { get; init; }
 
-    /// <summary>What it finds for later steps. Default: nothing.</summary>
+    /// <summary>The outputs that the step captures for later steps. Default: none.</summary>
     [Id(34), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<StepOutputRule> Outputs { get; init; }
 
     /// <summary>
-    /// What of it is only known when earlier steps have run; until then its command holds names in place of values. Null: all is known.
+    /// The parts of the step that depend on earlier steps. The command contains placeholders until those steps have run. Null if there are no
+    /// such parts.
     /// </summary>
     [Id(35), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public StepTemplate? Template { get; init; }
 
-    /// <summary>Why it does not run, when the inputs alone decide that; else null.</summary>
+    /// <summary>The reason why the step is skipped, if the inputs alone determine that. Otherwise null.</summary>
     [Id(36), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Omitted { get; init; }
 
-    /// <summary>Files that the run was given and that its command names. Default: none.</summary>
+    /// <summary>The input files that the command refers to. Default: none.</summary>
     [Id(37), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<InputFile> Files { get; init; }
 
     /// <summary>
-    /// What earlier steps found on each of its hosts; its command keeps names in place of these, and every host takes its own. Default: nothing
-    /// differs between hosts.
+    /// Per-host outputs of earlier steps. The command keeps placeholders for them, and each host substitutes its own values. Default: none.
     /// </summary>
     [Id(38), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<HostValues> HostValues { get; init; }
 
-    /// <summary>With <see cref="HostValues"/>: what else its template was filled with.</summary>
+    /// <summary>With <see cref="HostValues"/>: the other values substituted into the command template.</summary>
     [Id(39), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<NamedValue> Values { get; init; }
 
-    /// <summary>What people do or decide in place of a command; null for a step that runs.</summary>
+    /// <summary>The manual task or decision that replaces the command. Null for automated steps.</summary>
     [Id(45), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public StepQuestion? Ask { get; init; }
 
@@ -157,31 +157,31 @@ public sealed record PlannedStep
         : Connector == "ansible" ? new StepCommand { Argv = ["ansible-playbook", .. Command.Argv] }
         : Command;
 
-    /// <summary>Files that it leaves and that are stored with the run: names and patterns in its folder. Default: none.</summary>
+    /// <summary>Names and patterns of the files in the step's folder that are stored as artifacts. Default: none.</summary>
     [Id(41), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<string> Keep { get; init; }
 
-    /// <summary>What it is for and what to look at, for people; or null.</summary>
+    /// <summary>A description of the step's purpose and what to check, or null.</summary>
     [Id(42), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Description { get; init; }
 
-    /// <summary>For which hosts of a group it is done, when the group goes on without hosts that fail; else null.</summary>
+    /// <summary>The hosts that this step applies to, in a group that continues without its failed hosts. Otherwise null.</summary>
     [Id(46), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PlannedWave? Wave { get; init; }
 
-    /// <summary>For a step of a group: which steps do the same for other hosts. People are shown one of them; else null.</summary>
+    /// <summary>For a step in a group: the equivalent steps for other hosts, which are displayed as one step. Otherwise null.</summary>
     [Id(47), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PlannedRepeat? Repeat { get; init; }
 
-    /// <summary>What people saw of its effect before they decided, and how to see it again; null when it has no preview.</summary>
+    /// <summary>The preview that approvers saw, and how to repeat it. Null if the step has no preview.</summary>
     [Id(48), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PlannedPreview? Preview { get; init; }
 
-    /// <summary>Hosts that it knows of beside its own, and on which it cannot act. Default: none.</summary>
+    /// <summary>Additional hosts whose details the step can read but that it cannot act on. Default: none.</summary>
     [Id(49), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<KnownHost> Inventory { get; init; }
 
-    /// <summary>The account that its command gets on its hosts, by the program that each host names. Null: the account that logs in.</summary>
+    /// <summary>The user that the command runs as, through each host's privilege escalation program. Null means the SSH user.</summary>
     [Id(40), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Become { get; init; }
 
@@ -197,11 +197,11 @@ public sealed record PlannedStep
 [GenerateSerializer, Alias("cavra.rollback-action"), Immutable]
 public sealed record RollbackAction(StepCommand Command, int TimeoutSeconds, ImmutableArray<string> Conditions)
 {
-    /// <summary>The account that it gets on its hosts. Null: the account that logs in.</summary>
+    /// <summary>The user that the rollback runs as on its hosts. Null means the SSH user.</summary>
     [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Become { get; init; }
 
-    /// <summary>What a person does to take it back, in place of a command; null for one that runs.</summary>
+    /// <summary>The manual task that replaces the rollback command. Null for automated rollbacks.</summary>
     [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public StepQuestion? Ask { get; init; }
 
@@ -214,11 +214,14 @@ public sealed record RollbackAction(StepCommand Command, int TimeoutSeconds, Imm
     public RollbackAction Shown => Ask is null ? this : this with { Command = StepQuestion.Shown(Command), Ask = Question };
 }
 
-/// <summary>A credential's use by a step: file always, environment variable when named, lease length in seconds (at most 300).</summary>
+/// <summary>
+/// How a step receives a credential: always as a file, and also as an environment variable if one is named. The lease lasts at most 300
+/// seconds.
+/// </summary>
 [GenerateSerializer, Alias("cavra.credential-use"), Immutable]
 public sealed record CredentialUse(string Id, string? Env, int TtlSeconds);
 
-/// <summary>What a good end looks like: the exit code, and a pattern that standard output must contain.</summary>
+/// <summary>The conditions for success: the exit code, and a pattern that standard output must contain.</summary>
 [GenerateSerializer, Alias("cavra.step-expectation"), Immutable]
 public sealed record StepExpectation(int ExitCode, string? StdoutMatches);
 

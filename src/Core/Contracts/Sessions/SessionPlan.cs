@@ -81,17 +81,17 @@ public sealed record SessionPlan
 [GenerateSerializer, Alias("cavra.host-round"), Immutable]
 public sealed record HostRound(string Group, int First, int Last, ImmutableArray<string> Hosts);
 
-/// <summary>What a worker must offer to be chosen (<c>worker_requirements</c>).</summary>
+/// <summary>The requirements that a worker must meet to be selected (<c>worker_requirements</c>).</summary>
 [GenerateSerializer, Alias("cavra.worker-requirements"), Immutable]
 public sealed record WorkerRequirements
 {
-    /// <summary>All of these.</summary>
+    /// <summary>The worker must have all of these capabilities.</summary>
     [Id(0)] public ImmutableArray<string> Capabilities { get; init; } = [];
 
-    /// <summary>This segment; <c>any</c> matches every one.</summary>
+    /// <summary>The required network segment. <c>any</c> matches every segment.</summary>
     [Id(1)] public string NetworkSegment { get; init; } = "any";
 
-    /// <summary>Ceiling for the channel's round trip, milliseconds.</summary>
+    /// <summary>The maximum round-trip time of the channel, in milliseconds.</summary>
     [Id(2)] public int? MaxLatencyMs { get; init; }
 }
 

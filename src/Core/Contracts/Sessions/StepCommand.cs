@@ -37,10 +37,11 @@ public sealed class StepCommandJsonConverter : JsonConverter<StepCommand>
     public override StepCommand Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
     {
         if (reader.TokenType == JsonTokenType.String) return new() { Argv = [reader.GetString()!], Shell = true };
-        if (reader.TokenType != JsonTokenType.StartArray) throw new JsonException("a command is an array of strings, or one string with shell: true");
+        if (reader.TokenType != JsonTokenType.StartArray) throw new JsonException(
+            "a command must be an array of strings, or a single string with shell: true");
         var argv = ImmutableArray.CreateBuilder<string>();
         while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
-            argv.Add(reader.GetString() ?? throw new JsonException("a command's elements are strings"));
+            argv.Add(reader.GetString() ?? throw new JsonException("a command's elements must be strings"));
         return new() { Argv = argv.DrainToImmutable() };
     }
 

@@ -3,20 +3,20 @@ using Cavra.Actors.Runbooks;
 
 namespace Cavra.Actors.Sessions;
 
-/// <summary>A named text.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Value">The text.</param>
+/// <summary>A named string value.</summary>
+/// <param name="Name">The name.</param>
+/// <param name="Value">The value.</param>
 [GenerateSerializer, Alias("cavra.named-value"), Immutable]
 public sealed record NamedValue(string Name, string Value);
 
 /// <summary>
-/// Something that a step finds for the steps after it. Taken from its standard output or from a file; of that, with <paramref name="Json"/>, one
-/// place of a JSON document; and of that, with <paramref name="Pattern"/>, what fits.
+/// An output that a step captures for later steps. It is read from standard output or a file, then optionally narrowed by <paramref
+/// name="Json"/> and <paramref name="Pattern"/>.
 /// </summary>
-/// <param name="Name">Later steps write <c>{{steps.ID.NAME}}</c>.</param>
+/// <param name="Name">The output name. Later steps refer to it as <c>{{steps.ID.NAME}}</c>.</param>
 /// <param name="File">A file in the step's own folder; null for standard output.</param>
 /// <param name="Json">A JSON pointer.</param>
-/// <param name="Pattern">An expression; its first group counts, if it has one.</param>
+/// <param name="Pattern">A regular expression. If it has a group, the first group is the value.</param>
 [GenerateSerializer, Alias("cavra.step-output-rule"), Immutable]
 public sealed record StepOutputRule(
     string Name,
@@ -24,49 +24,53 @@ public sealed record StepOutputRule(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Json,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Pattern)
 {
-    /// <summary>When set, the value is a digest of all text, without lines that one of these expressions fits. Default: the text itself.</summary>
+    /// <summary>
+    /// When set, the value is a digest of the text, excluding lines that match any of these regular expressions. Default: the text itself.
+    /// </summary>
     [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<string> Ignore { get; init; }
 }
 
-/// <summary>What was found on one host.</summary>
+/// <summary>The output values from one host.</summary>
 /// <param name="Host">The host's name in the inventory.</param>
-/// <param name="Values">What was found there.</param>
+/// <param name="Values">The output values from this host.</param>
 [GenerateSerializer, Alias("cavra.host-values"), Immutable]
 public sealed record HostValues(string Host, ImmutableArray<NamedValue> Values);
 
-/// <summary>What of a step is only known when the steps before it have run.</summary>
+/// <summary>The parts of a step that are known only after earlier steps have run.</summary>
 [GenerateSerializer, Alias("cavra.step-template"), Immutable]
 public sealed record StepTemplate
 {
-    /// <summary>The command as the runbook has it; null when it needs nothing of earlier steps.</summary>
+    /// <summary>The command template from the runbook. Null if it does not depend on earlier steps.</summary>
     [Id(0), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public StepCommand? Command { get; init; }
 
-    /// <summary>The same of its rollback.</summary>
+    /// <summary>The rollback's command template. Null if it does not depend on step outputs.</summary>
     [Id(1), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public StepCommand? Rollback { get; init; }
 
-    /// <summary>The condition under which it runs; null when that is known.</summary>
+    /// <summary>The condition for running the step. Null if it has already been evaluated.</summary>
     [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? When { get; init; }
 
-    /// <summary>The session's inputs, as far as these texts need them.</summary>
+    /// <summary>The run inputs that these templates use.</summary>
     [Id(3)] public ImmutableArray<NamedValue> Inputs { get; init; } = [];
 
     /// <summary>The inputs that the condition reads, each as JSON.</summary>
     [Id(5), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<NamedValue> WhenInputs { get; init; }
 
-    /// <summary>What the command and its rollback need of earlier steps: <c>steps.ID.NAME</c>.</summary>
+    /// <summary>The outputs of earlier steps that the command and its rollback use, as <c>steps.ID.NAME</c>.</summary>
     [Id(4)] public ImmutableArray<string> Needs { get; init; } = [];
 
     /// <summary>
-    /// Inputs of a used runbook whose values earlier steps find, each behind those that it names. What an input demands of its value holds for
-    /// these too.
+    /// Inputs of an included runbook whose values come from earlier steps, in dependency order. The inputs' validation rules also apply to
+    /// these values.
     /// </summary>
     [Id(6), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<InputDeclaration> Arguments { get; init; }
 
-    /// <summary>The step's name, when it names what earlier steps find; else null. Digests have it as it is here.</summary>
+    /// <summary>The step's name template, if it refers to outputs of earlier steps. Otherwise null. Digests use this unexpanded form.</summary>
     [Id(7), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Name { get; init; }
 
-    /// <summary>Whether the step itself waits for others; else only its rollback does, for what the step finds.</summary>
+    /// <summary>
+    /// Whether the step itself depends on earlier steps. If false, only its rollback is deferred, because it uses the step's own outputs.
+    /// </summary>
     [JsonIgnore] public bool IsLate => When is not null || !Needs.IsDefaultOrEmpty;
 
     /// <summary>Capability of a worker that knows rollbacks with what their own step found.</summary>

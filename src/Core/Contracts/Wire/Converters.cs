@@ -27,7 +27,7 @@ public sealed class StringIdJsonConverter<T> : JsonConverter<T>
 {
     /// <inheritdoc/>
     public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        T.From(reader.GetString() ?? throw new JsonException("an id must be text"));
+        T.From(reader.GetString() ?? throw new JsonException("an ID must be a string"));
 
     /// <inheritdoc/>
     public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) => writer.WriteStringValue(value.Value);

@@ -54,7 +54,7 @@ internal sealed record EnumNames(Dictionary<int, string> ByValue, Dictionary<str
 {
     internal static EnumNames Of(Type type)
     {
-        if (Enum.GetUnderlyingType(type) != typeof(int)) throw new NotSupportedException($"{type} is no enum of 32 bits.");
+        if (Enum.GetUnderlyingType(type) != typeof(int)) throw new NotSupportedException($"{type} is not a 32-bit enum.");
         var converter = type.GetCustomAttribute<JsonConverterAttribute>()?.ConverterType;
         var isKebab = converter is { IsGenericType: true } && converter.GetGenericTypeDefinition() == typeof(KebabCaseEnumConverter<>);
         var policy = isKebab ? JsonNamingPolicy.KebabCaseLower : JsonNamingPolicy.SnakeCaseLower;

@@ -45,7 +45,7 @@ internal sealed class EventCursor(SessionFeed feed, ISessionReader reader, TimeP
                 // The table hands out committed prefixes only; anything else would be a gap for the client.
                 if (page[0].EventId != Position + 1)
                     throw new InvalidOperationException(
-                        $"session {feed.Head.SessionId}: event {Position + 1} is not in the table, {page[0].EventId} is"
+                        $"run {feed.Head.SessionId}: expected event {Position + 1} in the database but found event {page[0].EventId}"
                     );
                 Position = page[^1].EventId;
                 var written = new EventBytes[page.Length];

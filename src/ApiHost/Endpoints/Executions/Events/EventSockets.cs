@@ -39,13 +39,14 @@ internal sealed class EventSockets(
         if (!context.WebSockets.IsWebSocketRequest)
         {
             await ProblemAnswer.Invalid(context, "Upgrade",
-                "this address speaks WebSocket only; a proxy in between must pass on the headers Upgrade and Connection");
+                "This endpoint requires a WebSocket connection. Any proxy must forward the Upgrade and Connection headers.");
             return;
         }
 
         if (!SocketToken.IsAllowedOrigin(context.Request, settings))
         {
-            await ProblemAnswer.Write(context, "origin_not_allowed", "Sockets open from this host's own pages and configured origins only.");
+            await ProblemAnswer.Write(context, "origin_not_allowed",
+                "WebSocket connections are allowed only from this server's own origin and configured origins.");
             return;
         }
 
@@ -119,15 +120,15 @@ internal sealed class EventSockets(
 /// <param name="Drop">Why this side ended it early, as a label; null when it did not.</param>
 internal sealed record SocketEnd(int Code, string Reason, string? Drop = null)
 {
-    public static readonly SocketEnd Done = new((int)WebSocketCloseStatus.NormalClosure, "the session has ended");
-    public static readonly SocketEnd Stopping = new((int)WebSocketCloseStatus.EndpointUnavailable, "the host stops", "stopping");
-    public static readonly SocketEnd TooBig = new((int)WebSocketCloseStatus.MessageTooBig, "messages may have at most 4 KiB", "too_big");
+    public static readonly SocketEnd Done = new((int)WebSocketCloseStatus.NormalClosure, "the run has finished");
+    public static readonly SocketEnd Stopping = new((int)WebSocketCloseStatus.EndpointUnavailable, "the server is shutting down", "stopping");
+    public static readonly SocketEnd TooBig = new((int)WebSocketCloseStatus.MessageTooBig, "messages must not exceed 4 KiB", "too_big");
     public static readonly SocketEnd TryLater = new(1013, "try again later", "unavailable");
-    public static readonly SocketEnd TooSlow = new(1013, "too slow; resume after the last event", "too_slow");
-    public static readonly SocketEnd BadResume = new(4400, "last_event_id is not an event of this session", "bad_resume");
-    public static readonly SocketEnd Unauthorized = new(4401, "no valid token", "unauthorized");
-    public static readonly SocketEnd OutOfScope = new(4403, "the service account may not act in the run's environment", "forbidden");
-    public static readonly SocketEnd NotFound = new(4404, "no such session", "not_found");
+    public static readonly SocketEnd TooSlow = new(1013, "client too slow; resume from the last event", "too_slow");
+    public static readonly SocketEnd BadResume = new(4400, "last_event_id is not an event of this run", "bad_resume");
+    public static readonly SocketEnd Unauthorized = new(4401, "missing or invalid token", "unauthorized");
+    public static readonly SocketEnd OutOfScope = new(4403, "the service account has no access to the run's environment", "forbidden");
+    public static readonly SocketEnd NotFound = new(4404, "run not found", "not_found");
 
     /// <summary>The client closed or went away: nothing to say.</summary>
     public static readonly SocketEnd Gone = new(0, "");

@@ -2,12 +2,12 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
 internal sealed partial class SessionFeeds
 {
-    [LoggerMessage(5201, LogLevel.Warning, "Session {SessionId}: the feed could not be compared with the table: {Reason}")]
+    [LoggerMessage(5201, LogLevel.Warning, "Run {SessionId}: failed to reconcile the event feed with the database: {Reason}")]
     private partial void CheckFailed(long sessionId, string reason);
 
-    [LoggerMessage(5202, LogLevel.Warning, "Session {SessionId}: it could not be told that nobody reads it here any more: {Reason}")]
+    [LoggerMessage(5202, LogLevel.Warning, "Run {SessionId}: failed to unsubscribe from live events: {Reason}")]
     private partial void LeaveFailed(long sessionId, string reason);
 
-    [LoggerMessage(5203, LogLevel.Warning, "Session {SessionId}: it cannot be followed for now, its events come from the table: {Reason}")]
+    [LoggerMessage(5203, LogLevel.Warning, "Run {SessionId}: live events are unavailable; polling the database instead: {Reason}")]
     private partial void FollowFailed(long sessionId, string reason);
 }

@@ -19,13 +19,14 @@ internal sealed class HostCaRoutes(SshAuthorities authorities, ILoginSigner sign
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/host-ca").WithMetadata(Access.Admin);
-        group.Get("", Show, new RouteDoc("Public keys of the SSH CA, the newest first; two while it is being changed")
+        group.Get("", Show, new RouteDoc("List the SSH CA public keys, newest first. There are two keys during a rotation")
         {
             Answer = typeof(HostCaAnswer),
         });
-        Change("", "Make the SSH CA, unless there is one", "host_ca.create", (all, tenant) => all.Create(tenant));
-        Change("/rotate", "Add a new SSH CA; both sign until the former one is retired", "host_ca.rotate", (all, tenant) => all.Rotate(tenant));
-        Change("/retire", "Remove the former SSH CA", "host_ca.retire", (all, tenant) => all.Retire(tenant));
+        Change("", "Create the SSH CA if it does not exist", "host_ca.create", (all, tenant) => all.Create(tenant));
+        Change("/rotate",
+            "Rotate the SSH CA. Both keys sign certificates until the old one is retired", "host_ca.rotate", (all, tenant) => all.Rotate(tenant));
+        Change("/retire", "Retire the previous SSH CA key", "host_ca.retire", (all, tenant) => all.Retire(tenant));
 
         void Change(string path, string summary, string action, Func<SshAuthorities, TenantId, Task<bool>> change) =>
             group.Post(path, context => Handle(context, action, change), new RouteDoc(summary)
@@ -49,13 +50,13 @@ internal sealed class HostCaRoutes(SshAuthorities authorities, ILoginSigner sign
         if (body is null || !await body.IsGood(context)) return;
         if (format.Level < FormatLevel.Third)
         {
-            await ProblemAnswer.Write(context, "cluster_upgrading", "Hosts or workers of an earlier release are still there.");
+            await ProblemAnswer.Write(context, "cluster_upgrading", "Some servers or workers still run an earlier release. Upgrade them first.");
             return;
         }
 
         if (signer != authorities)
         {
-            await ProblemAnswer.Write(context, "validation_failed", "Vault is the SSH CA (CAVRA_VAULT__SSH_ROLE): change it there.");
+            await ProblemAnswer.Write(context, "validation_failed", "The SSH CA is managed in Vault (CAVRA_VAULT__SSH_ROLE). Change it in Vault.");
             return;
         }
 

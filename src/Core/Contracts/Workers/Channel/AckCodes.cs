@@ -6,15 +6,16 @@ public static class AckCodes
     /// <summary>Every code.</summary>
     public static ImmutableArray<AckCode> All { get; } =
     [
-        new("stale_assignment", false, "The assignment or run is not the current one. Drop the frame and stop what runs of that assignment."),
-        new("malformed_frame", false, "The frame cannot be read; `path` and `expected` say where and what would be right. Drop it."),
-        new("validation_failed", false, "The frame does not fit the session, e.g. it names a host that the step does not have. Drop it."),
-        new("not_found", false, "There is no such session. Drop the frame."),
-        new("out_of_order", true, "Output before this frame is missing."),
-        new("unavailable", true, "The orchestrator's store cannot be reached."),
-        new("overloaded", true, "The orchestrator has too much to do."),
-        new("rate_limited", true, "The worker sends too much."),
-        new("internal_error", true, "The orchestrator failed over the frame."),
+        new("stale_assignment", false, "The assignment or attempt is no longer current. Drop the frame and stop all commands of that assignment."),
+        new("malformed_frame", false, "The frame is invalid. `path` gives the location and `expected` describes a valid value. Drop the frame."),
+        new("validation_failed", false,
+            "The frame does not match the run. For example, it names a host that the step does not target. Drop the frame."),
+        new("not_found", false, "The run was not found. Drop the frame."),
+        new("out_of_order", true, "Earlier output is missing."),
+        new("unavailable", true, "The server cannot reach its database."),
+        new("overloaded", true, "The server is overloaded."),
+        new("rate_limited", true, "The worker exceeded its rate limit."),
+        new("internal_error", true, "An internal error occurred while the server processed the frame."),
     ];
 
     /// <summary>Whether nothing is wrong with the frame: all that is not acknowledged is to be sent again, in order, after a pause.</summary>

@@ -5,8 +5,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Workers.Channel;
 
 /// <summary>
-/// One message of the agent channel, either way. Frames from agents are input like any other: validated and
-/// bounded at the edge before they reach a grain.
+/// One message on the worker channel, in either direction. Frames from workers are untrusted input and are validated before they are processed.
 /// </summary>
 [GenerateSerializer, Alias("cavra.agent-frame"), Immutable]
 [JsonPolymorphic(TypeDiscriminatorPropertyName = "type", UnknownDerivedTypeHandling = JsonUnknownDerivedTypeHandling.FailSerialization)]
@@ -22,218 +21,225 @@ namespace Cavra.Actors.Workers.Channel;
 [JsonDerivedType(typeof(StepResultFrame), "session.result")]
 public abstract record AgentFrame
 {
-    /// <summary>Unique per sender; the receiver acknowledges it.</summary>
+    /// <summary>An ID that is unique per sender. The receiver acknowledges it.</summary>
     [Id(0)] public string? MessageId { get; init; }
 
-    /// <summary>The same for every copy of one effect.</summary>
+    /// <summary>A key that is identical in every repeat of the same operation.</summary>
     [Id(1)] public string? IdempotencyKey { get; init; }
 
     /// <summary>W3C trace context.</summary>
     [Id(2)] public string? Traceparent { get; init; }
 }
 
-/// <summary>A frame about one session's assignment.</summary>
+/// <summary>A frame that belongs to a run's assignment.</summary>
 [GenerateSerializer, Alias("cavra.session-frame"), Immutable]
 public abstract record SessionFrame : AgentFrame
 {
-    /// <summary>The session.</summary>
+    /// <summary>The run ID.</summary>
     [Id(0)] public required SessionId SessionId { get; init; }
 
-    /// <summary>The fence.</summary>
+    /// <summary>The fencing token.</summary>
     [Id(1)] public required AssignmentId AssignmentId { get; init; }
 
-    /// <summary>The key under which the session was asked for, in what assigns, commands and reports its steps. Absent: there is none.</summary>
+    /// <summary>
+    /// The idempotency key of the request that started the run. It appears in assignment, command and result frames, and is omitted if there is
+    /// none.
+    /// </summary>
     [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? SessionIdempotencyKey { get; init; }
 }
 
-/// <summary>Down <c>session.assign</c>: a session with its plan, its fence and the deadline of the answer.</summary>
+/// <summary><c>session.assign</c>, sent to the worker: assigns a run, with its plan, fencing token and acknowledgement deadline.</summary>
 [GenerateSerializer, Alias("cavra.assign-frame"), Immutable]
 public sealed record AssignFrame : SessionFrame
 {
-    /// <summary>How often the session was given to a worker, this time included.</summary>
+    /// <summary>The number of times that the run has been assigned to a worker, including this time.</summary>
     [Id(0)] public required int Attempt { get; init; }
 
-    /// <summary>Whose session it is.</summary>
+    /// <summary>The tenant that owns the run.</summary>
     [Id(1)] public required TenantId TenantId { get; init; }
 
     /// <summary>The ticket that the run is for.</summary>
     [Id(2)] public required string TicketId { get; init; }
 
-    /// <summary>The profile that decides what steps may do.</summary>
+    /// <summary>The environment profile, which determines what steps can do.</summary>
     [Id(3)] public required EnvironmentProfile EnvironmentProfile { get; init; }
 
-    /// <summary>What the runbook asks of a worker.</summary>
+    /// <summary>The runbook's requirements for the worker.</summary>
     [Id(4)] public required WorkerRequirements WorkerRequirements { get; init; }
 
-    /// <summary>The whole plan. Empty when <see cref="PlanDigest"/> names steps that this channel has carried before.</summary>
+    /// <summary>The complete plan. Empty if the steps for <see cref="PlanDigest"/> were already sent on this channel.</summary>
     [Id(5)] public ImmutableArray<PlannedStep> RunbookSteps { get; init; } = [];
 
-    /// <summary>Ids of all credentials that steps of the plan use; values are leased for each run.</summary>
+    /// <summary>The IDs of all credentials that the plan uses. Their values are leased separately for each step attempt.</summary>
     [Id(6)] public ImmutableArray<string> Credentials { get; init; } = [];
 
     /// <summary>The sandbox profile that every step runs under.</summary>
     [Id(7)] public required string SandboxProfile { get; init; }
 
-    /// <summary>Milliseconds until the session goes to another worker unless <c>session.ack</c> has come.</summary>
+    /// <summary>Milliseconds to wait for <c>session.ack</c> before the run is assigned to another worker.</summary>
     [Id(8)] public int AckWithinMs { get; init; } = 5000;
 
-    /// <summary>Digest of the plan, so that a worker may keep the steps of a plan that it has seen.</summary>
+    /// <summary>The digest of the plan, which lets a worker cache the plan's steps.</summary>
     [Id(9)] public string? PlanDigest { get; init; }
 
-    /// <summary>The runbook's id; with version and digest part of every step's digest, which the worker recomputes.</summary>
+    /// <summary>The runbook ID. The ID, version and runbook digest are part of every step digest, which the worker recomputes.</summary>
     [Id(10)] public string? RunbookId { get; init; }
 
     /// <summary>The runbook's version.</summary>
     [Id(11)] public int RunbookVersion { get; init; }
 
-    /// <summary>Digest of that version.</summary>
+    /// <summary>The digest of the runbook version.</summary>
     [Id(12)] public string? RunbookDigest { get; init; }
 
-    /// <summary>The session's mode: says which commands must come with an approval. Null from a server that does not say.</summary>
+    /// <summary>The approval mode, which determines the commands that need an approval token. Null if the server does not report it.</summary>
     [Id(13)] public ValidationMode? ValidationMode { get; init; }
 }
 
-/// <summary>Down <c>session.command</c>: run one step, or its rollback.</summary>
+/// <summary><c>session.command</c>, sent to the worker: runs one step or its rollback.</summary>
 [GenerateSerializer, Alias("cavra.command-frame"), Immutable]
 public sealed record CommandFrame : SessionFrame
 {
-    /// <summary>The step of the plan.</summary>
+    /// <summary>The step's number in the plan.</summary>
     [Id(0)] public required int StepNumber { get; init; }
 
-    /// <summary>Which run of the step this is; 1 for the first.</summary>
+    /// <summary>The attempt number, starting at 1.</summary>
     [Id(1)] public required int Attempt { get; init; }
 
-    /// <summary>What to run; for a rollback the rollback's command.</summary>
+    /// <summary>The command to run. For a rollback, this is the rollback command.</summary>
     [Id(2)] public required StepCommand Command { get; init; }
 
-    /// <summary>Timeout, working directory, and whether a shell runs it.</summary>
+    /// <summary>The timeout, the working directory, and whether the command runs in a shell.</summary>
     [Id(3)] public required StepArgs Args { get; init; }
 
-    /// <summary>Binds the decision that allowed the step to exactly this run; null when none was needed.</summary>
+    /// <summary>Binds the step's approval to this exact attempt. Null if no approval was required.</summary>
     [Id(4)] public string? ApprovalToken { get; init; }
 
-    /// <summary>How the step is taken back; null when it cannot be.</summary>
+    /// <summary>The step's rollback. Null if it has none.</summary>
     [Id(5)] public CommandRollback? Rollback { get; init; }
 
-    /// <summary>Digest of all that was decided on. A worker that can compute it refuses a command whose own digest differs.</summary>
+    /// <summary>The digest of everything that was approved. A worker that can compute it rejects the command if the digests differ.</summary>
     [Id(6)] public required string Digest { get; init; }
 
     /// <summary>Seconds until the worker kills the process tree.</summary>
     [Id(7)] public required int TimeoutS { get; init; }
 
-    /// <summary>Whether this run takes the step back.</summary>
+    /// <summary>Whether this command rolls back the step.</summary>
     [Id(8)] public bool IsRollback { get; init; }
 
-    /// <summary>Names of the step's hosts on which it runs this time, in order. Absent: the step has none.</summary>
+    /// <summary>The names of the hosts for this attempt, in order. Omitted if the step has no hosts.</summary>
     [Id(9), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<string> Hosts { get; init; }
 
     /// <summary>
-    /// What earlier steps found and this one's template needs; the worker puts it in place by itself, and compares. Absent: nothing.
+    /// The outputs of earlier steps that the command template uses. The worker substitutes them itself and compares the result. Omitted if
+    /// there are none.
     /// </summary>
     [Id(10), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<NamedValue> Values { get; init; }
 
-    /// <summary>The same for each host of the step, where it differs between them. Absent: it does not.</summary>
+    /// <summary>The values that differ between the step's hosts. Omitted if there are none.</summary>
     [Id(11), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<HostValues> HostValues { get; init; }
 
     /// <summary>
-    /// The session is to pause: begin no further host, and nothing at all if the command has not begun. What runs goes on. Only workers that offer
-    /// `pause-between-hosts` get it, in a repeat of a command that is out.
+    /// Asks the worker to pause: start no more hosts, and do not start the command if it has not started yet. Running hosts continue. Sent only
+    /// to workers with `pause-between-hosts`, as a repeat of the current command.
     /// </summary>
     [Id(12), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Hold { get; init; }
 }
 
-/// <summary>How a step is taken back.</summary>
-/// <param name="Command">What would run.</param>
-/// <param name="Conditions">After which ends of the step it runs.</param>
+/// <summary>A step's rollback.</summary>
+/// <param name="Command">The rollback command.</param>
+/// <param name="Conditions">The step outcomes that trigger the rollback.</param>
 [GenerateSerializer, Alias("cavra.command-rollback"), Immutable]
 public sealed record CommandRollback(StepCommand Command, ImmutableArray<string> Conditions);
 
-/// <summary>Down <c>session.cancel</c>: kill the process tree, revoke leases, report. Also ends the worker's hold when the session ended.</summary>
+/// <summary>
+/// <c>session.cancel</c>, sent to the worker: kill the process tree, revoke leases and report the result. Also releases the assignment when the
+/// run has finished.
+/// </summary>
 [GenerateSerializer, Alias("cavra.cancel-frame"), Immutable]
 public sealed record CancelFrame : SessionFrame
 {
-    /// <summary>Why, in plain words.</summary>
+    /// <summary>A human-readable reason for the cancellation.</summary>
     [Id(0)] public required string Reason { get; init; }
 
     /// <summary>
-    /// Null: the assignment ends and all that the worker keeps of it goes. A number: only that running step is stopped and its result reported; the
-    /// assignment and its work folder stay, a rollback follows.
+    /// If null, the assignment ends and the worker deletes its data. If set, the worker stops only that step and reports its result. It keeps
+    /// the assignment and work folder, because a rollback follows.
     /// </summary>
     [Id(1)] public int? StepNumber { get; init; }
 
-    /// <summary>The session goes on and may come back: its work folder stays for a day, for its next assignment.</summary>
+    /// <summary>The run continues and may return to this worker, so the worker keeps its work folder for one day.</summary>
     [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool KeepFiles { get; init; }
 }
 
-/// <summary>Either way <c>ack</c> of a control frame.</summary>
+/// <summary><c>ack</c>, sent in both directions: acknowledges a control frame.</summary>
 [GenerateSerializer, Alias("cavra.ack-frame"), Immutable]
 public sealed record AckFrame : AgentFrame
 {
-    /// <summary>A stable code when the frame was refused (<c>stale_assignment</c>, ...); null when taken.</summary>
+    /// <summary>A stable error code, such as <c>stale_assignment</c>, if the frame was rejected. Null if it was accepted.</summary>
     [Id(0)] public string? Code { get; init; }
 
-    /// <summary>With <c>malformed_frame</c>: where the frame is wrong, as a JSON path.</summary>
+    /// <summary>With <c>malformed_frame</c>: the JSON path of the invalid value.</summary>
     [Id(1), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Path { get; init; }
 
-    /// <summary>With <c>malformed_frame</c>: what would be right there. Never what was sent.</summary>
+    /// <summary>With <c>malformed_frame</c>: a description of a valid value. It never repeats the value that was sent.</summary>
     [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Expected { get; init; }
 }
 
-/// <summary>Down <c>output.ack</c>, cumulative.</summary>
+/// <summary><c>output.ack</c>, sent to the worker: a cumulative acknowledgement of output.</summary>
 [GenerateSerializer, Alias("cavra.output-ack-frame"), Immutable]
 public sealed record OutputAckFrame : AgentFrame
 {
-    /// <summary>The session.</summary>
+    /// <summary>The run ID.</summary>
     [Id(0)] public required SessionId SessionId { get; init; }
 
-    /// <summary>The step.</summary>
+    /// <summary>The step number.</summary>
     [Id(1)] public required int StepNumber { get; init; }
 
-    /// <summary>All output up to this number is stored.</summary>
+    /// <summary>All output up to this sequence number has been stored.</summary>
     [Id(2)] public required long StreamSeq { get; init; }
 
-    /// <summary>The run that it is about, since each counts from 1; null means the step's run of now.</summary>
+    /// <summary>The attempt that the output belongs to, because each attempt numbers its output from 1. Null means the current attempt.</summary>
     [Id(3)] public int? Attempt { get; init; }
 
-    /// <summary>Whether it is the output of the rollback.</summary>
+    /// <summary>Whether the output belongs to the rollback.</summary>
     [Id(4)] public bool? IsRollback { get; init; }
 }
 
-/// <summary>Up <c>session.ack</c>.</summary>
+/// <summary><c>session.ack</c>, sent by the worker: accepts or declines an assignment.</summary>
 [GenerateSerializer, Alias("cavra.assignment-ack-frame"), Immutable]
 public sealed record AssignmentAckFrame : SessionFrame
 {
-    /// <summary>False gives the session back; it goes to another worker.</summary>
+    /// <summary>If false, the worker declines the run and it is assigned to another worker.</summary>
     [Id(0)] public required bool Accepted { get; init; }
 
-    /// <summary>Why not, e.g. <c>draining</c>, <c>full</c> or <c>unknown_plan</c>.</summary>
+    /// <summary>The reason for declining, such as <c>draining</c>, <c>full</c> or <c>unknown_plan</c>.</summary>
     [Id(1)] public string? Reason { get; init; }
 }
 
-/// <summary>Up <c>session.preflight</c>.</summary>
+/// <summary><c>session.preflight</c>, sent by the worker: reports whether it can run the plan.</summary>
 [GenerateSerializer, Alias("cavra.preflight-frame"), Immutable]
 public sealed record PreflightFrame : SessionFrame
 {
-    /// <summary>Whether the worker can run the plan. False gives the session back.</summary>
+    /// <summary>Whether the worker can run the plan. If false, the worker gives up the assignment.</summary>
     [Id(0)] public required bool Ok { get; init; }
 
-    /// <summary>What was checked.</summary>
+    /// <summary>The preflight checks.</summary>
     [Id(1)] public ImmutableArray<PreflightCheck> Checks { get; init; } = [];
 }
 
-/// <summary>One pre-flight check and what it found.</summary>
-/// <param name="Name">What was checked, e.g. <c>sandbox.seccomp</c>.</param>
-/// <param name="Ok">Whether it is as the plan needs it.</param>
-/// <param name="Detail">What was found, in plain words.</param>
+/// <summary>The result of one preflight check.</summary>
+/// <param name="Name">The name of the check, such as <c>sandbox.seccomp</c>.</param>
+/// <param name="Ok">Whether the check passed.</param>
+/// <param name="Detail">A human-readable description of the result.</param>
 [GenerateSerializer, Alias("cavra.preflight-check"), Immutable]
 public sealed record PreflightCheck(string Name, bool Ok, string? Detail);
 
-/// <summary>Up <c>step.started</c>.</summary>
+/// <summary><c>step.started</c>, sent by the worker before the process starts.</summary>
 [GenerateSerializer, Alias("cavra.step-started-frame"), Immutable]
 public sealed record StepStartedFrame : SessionFrame
 {
@@ -247,7 +253,7 @@ public sealed record StepStartedFrame : SessionFrame
     [Id(2)] public bool IsRollback { get; init; }
 }
 
-/// <summary>Up <c>step.output</c>: at most 32 KiB of redacted text.</summary>
+/// <summary><c>step.output</c>, sent by the worker: up to 32 KiB of redacted text.</summary>
 [GenerateSerializer, Alias("cavra.step-output-frame"), Immutable]
 public sealed record StepOutputFrame : SessionFrame
 {
@@ -260,24 +266,24 @@ public sealed record StepOutputFrame : SessionFrame
     /// <summary>As in the command.</summary>
     [Id(2)] public bool IsRollback { get; init; }
 
-    /// <summary>1, 2, ... for each run, over all kinds of chunks.</summary>
+    /// <summary>The sequence number. It starts at 1 for each attempt and is shared by all chunk types.</summary>
     [Id(3)] public required long StreamSeq { get; init; }
 
-    /// <summary>What printed it; <c>status</c> is the worker's own word.</summary>
+    /// <summary>The source of the chunk. <c>status</c> is a message from the worker itself.</summary>
     [Id(4)] public required string ChunkType { get; init; }
 
     /// <summary>Redacted text.</summary>
     [Id(5)] public required string Data { get; init; }
 
-    /// <summary>The host that printed it, for a step on hosts.</summary>
+    /// <summary>The host that produced the output, for a step that runs on hosts.</summary>
     [Id(6), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Host { get; init; }
 
-    /// <summary>With the chunk type <c>hosts</c>: what has become of these hosts since the last word of them.</summary>
+    /// <summary>With chunk type <c>hosts</c>: the hosts whose status has changed since the last report.</summary>
     [Id(7), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<HostProgress> Hosts { get; init; }
 }
 
-/// <summary>Up <c>session.result</c>: how a step ended, with the fence.</summary>
+/// <summary><c>session.result</c>, sent by the worker: the result of a step.</summary>
 [GenerateSerializer, Alias("cavra.step-result-frame"), Immutable]
 public sealed record StepResultFrame : SessionFrame
 {
@@ -290,60 +296,60 @@ public sealed record StepResultFrame : SessionFrame
     /// <summary>As in the command.</summary>
     [Id(2)] public bool IsRollback { get; init; }
 
-    /// <summary><c>succeeded</c>, <c>failed</c> or <c>unknown</c>.</summary>
+    /// <summary>The outcome of the step.</summary>
     [Id(3)] public required StepOutcome Status { get; init; }
 
-    /// <summary>The end of standard output; all of it from a worker that streams none.</summary>
+    /// <summary>The last part of standard output, or all of it if the worker does not stream output.</summary>
     [Id(4)] public string? Stdout { get; init; }
 
-    /// <summary>The same of standard error.</summary>
+    /// <summary>The last part of standard error, or all of it if the worker does not stream output.</summary>
     [Id(5)] public string? Stderr { get; init; }
 
-    /// <summary>Null when the command did not run or was killed.</summary>
+    /// <summary>The exit code. Null if the command did not run or was killed.</summary>
     [Id(6)] public int? ExitCode { get; init; }
 
-    /// <summary>Milliseconds from start to end.</summary>
+    /// <summary>The duration in milliseconds.</summary>
     [Id(7)] public long ExecutionMs { get; init; }
 
     /// <summary>The sandbox that the step ran in.</summary>
     [Id(8)] public string? SandboxProfile { get; init; }
 
-    /// <summary>Credentials that were leased for the run.</summary>
+    /// <summary>The credentials that were leased for this attempt.</summary>
     [Id(9)] public ImmutableArray<string> CredentialIds { get; init; } = [];
 
-    /// <summary>As planned.</summary>
+    /// <summary>The blast radius from the plan.</summary>
     [Id(10)] public BlastRadius? BlastRadius { get; init; }
 
-    /// <summary>Why it failed, when it did.</summary>
+    /// <summary>The reason for the failure, if the step failed.</summary>
     [Id(11)] public StepReason? Reason { get; init; }
 
-    /// <summary>Plain words, never a secret.</summary>
+    /// <summary>A human-readable explanation. It never contains secrets.</summary>
     [Id(12)] public string? Detail { get; init; }
 
-    /// <summary>Whether output past the cap was dropped.</summary>
+    /// <summary>Whether output beyond the size limit was dropped.</summary>
     [Id(13)] public bool Truncated { get; init; }
 
     /// <summary>The last <c>stream_seq</c> sent for the step; the result is applied once output up to it is stored.</summary>
     [Id(14)] public long LastStreamSeq { get; init; }
 
-    /// <summary>How often the worker masked something in the output, by rule; null when it did not.</summary>
+    /// <summary>The number of redactions in the output, by rule. Null if there were none.</summary>
     [Id(15), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ImmutableArray<RedactionHit>? Redactions { get; init; }
 
-    /// <summary>What the step found for later ones, redacted. Absent: nothing.</summary>
+    /// <summary>The step's redacted outputs, for use in later steps. Omitted if there are none.</summary>
     [Id(16), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<NamedValue> Outputs { get; init; }
 
-    /// <summary>From a worker that started again while the step ran on hosts: what it knows of each. Absent otherwise.</summary>
+    /// <summary>The last known status of each host, if the worker restarted while the step was running on hosts. Otherwise omitted.</summary>
     [Id(17), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<HostProgress> Hosts { get; init; }
 
-    /// <summary>Files that the step keeps and that the orchestrator has as a whole. Absent: none.</summary>
+    /// <summary>The step's artifacts that were uploaded completely. Omitted if there are none.</summary>
     [Id(18), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<KeptFile> KeptFiles { get; init; }
 
     /// <summary>With <c>unknown</c>: the worker restarted and has verified that no process of the step is left on its machine.</summary>
     [Id(30), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool ProcessesStopped { get; init; }
 }
 
-/// <summary>How often a rule masked something in a step's output: evidence that a secret was printed, without it.</summary>
-/// <param name="Rule">The rule's id, or <c>value:ID</c> for the value of a credential.</param>
+/// <summary>The number of times that a rule masked output. It shows that a secret was printed without revealing the secret.</summary>
+/// <param name="Rule">The rule ID, or <c>value:ID</c> for a credential's value.</param>
 /// <param name="Count">At least 1.</param>
 [GenerateSerializer, Alias("cavra.redaction-hit"), Immutable]
 public sealed record RedactionHit(string Rule, long Count);

@@ -36,16 +36,16 @@ public static class ChannelEnds
     /// <summary>Every end with its WebSocket close code.</summary>
     public static ImmutableArray<ChannelEnd> All { get; } =
     [
-        new(1000, Replaced, "The worker opened another channel. If it did not, another machine has its certificate and its name."),
-        new(1000, Unregistered, "The worker left."),
-        new(1000, Lost, "Nothing was heard of the worker for four ping intervals."),
-        new(1000, Unknown, "The orchestrator began anew and does not know this channel."),
-        new(1000, Full, "The worker does not read what is sent to it."),
-        new(1000, Unavailable, "What the worker reported could not be stored for a minute."),
-        new(1001, HostStops, "This host stops; another may go on at once."),
-        new(1003, NotText, "A binary message came."),
-        new(1008, TooManyFaults, "More than 100 frames of the channel were malformed."),
-        new(1008, "worker_not_registered", "The worker has left, or never registered."),
+        new(1000, Replaced, "The worker opened a new channel, or another machine is using the same certificate and name."),
+        new(1000, Unregistered, "The worker unregistered."),
+        new(1000, Lost, "The server received nothing from the worker for four ping intervals."),
+        new(1000, Unknown, "The server restarted and no longer recognizes this channel."),
+        new(1000, Full, "The worker is not reading the frames sent to it."),
+        new(1000, Unavailable, "The server could not store the worker's reports for one minute."),
+        new(1001, HostStops, "This server is shutting down. The worker can reconnect to another server immediately."),
+        new(1003, NotText, "The worker sent a binary message."),
+        new(1008, TooManyFaults, "More than 100 frames on the channel were malformed."),
+        new(1008, "worker_not_registered", "The worker unregistered or never registered."),
         new(1009, TooLarge, "A message was larger than 1 MiB, or than 256 KiB without the subprotocol."),
     ];
 }
