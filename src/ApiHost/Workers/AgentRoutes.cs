@@ -157,8 +157,8 @@ internal sealed class AgentRoutes(
             "/{worker_id}/drain",
             registrations.Drain,
             new RouteDoc(
-                "Drain the worker: finish current runs and "
-                    + "accept no new ones") { Answer = typeof(WorkerView), Codes = ["worker_mismatch", "worker_not_registered"] }
+                "Drain the worker: finish current runs and accept no new ones"
+            ) { Answer = typeof(WorkerView), Codes = ["worker_mismatch", "worker_not_registered"] }
         );
         group.Delete(
             "/{worker_id}",

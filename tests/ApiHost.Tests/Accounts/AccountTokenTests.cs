@@ -107,11 +107,11 @@ public sealed class AccountTokenTests(ApiFixture fixture)
         var secret = (await tenant.Admin.Post($"{Root}/ci/tokens", null))["secret"].GetString()!;
 
         var mistyped = secret[..20] + (secret[20] == 'x' ? 'y' : 'x') + secret[21..];
-        (await Detail(mistyped)).ShouldContain("its checksum is wrong");
-        (await Detail(secret[..^1])).ShouldContain("its checksum is wrong");
-        (await Detail(AccountSecret.Create())).ShouldContain("its account is not known");
+        (await Detail(mistyped)).ShouldContain("its checksum is invalid");
+        (await Detail(secret[..^1])).ShouldContain("its checksum is invalid");
+        (await Detail(AccountSecret.Create())).ShouldContain("its account is unknown");
         await tenant.Admin.Delete($"{Root}/ci");
-        (await Detail(secret)).ShouldContain("its account is not known");
+        (await Detail(secret)).ShouldContain("its account is unknown");
 
         async Task<string> Detail(string token) =>
             (await tenant.Host.Client(token).Get("/api/v1/executions")).ShouldBeProblem(401, "unauthorized")["detail"].GetString()!;

@@ -30,8 +30,10 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
         page = Put(page, "common", Table(Rows(FrameSchemas.Described(FrameKind.All[0]), "", n => Common.Concat(OfSession).Contains(n), [])));
         var described = new HashSet<string>(StringComparer.Ordinal);
         page = Put(page, "frames", string.Join('\n', FrameKind.All.Select(kind => Frame(kind, described))));
-        page = Put(page, "codes", Lines("Code | Retry | Description", AckCodes.All.Select(c => $"`{c.Code}` | {(c.AsksAgain ? "yes" : "no")} | {c.Meaning}")));
-        page = Put(page, "ends", Lines("Close code | Reason | Description", ChannelEnds.All.Select(e => $"{e.Code} | {e.Reason} | {e.Meaning}")));
+        page = Put(page, "codes", Lines(
+            "Code | Retry | Description", AckCodes.All.Select(c => $"`{c.Code}` | {(c.AsksAgain ? "yes" : "no")} | {c.Meaning}")));
+        page = Put(page, "ends", Lines(
+            "Close code | Reason | Description", ChannelEnds.All.Select(e => $"{e.Code} | {e.Reason} | {e.Meaning}")));
         GeneratedDocument.Difference(Page, page).ShouldBeNull();
     }
 
@@ -54,7 +56,8 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
             var request = $"{endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods[0]} /{endpoint.RoutePattern.RawText!.Trim('/')}";
             text.Append($"| `{request}` | {doc.Summary} |\n");
             if (doc.Body is null && doc.Query.IsEmpty) continue;
-            details.Append($"\n`{request}` returns, for example,\n`{doc.AnswerExample}`. {(doc.Body is null ? "Query parameters" : "Request fields")}:\n\n");
+            details.Append($"\n### `{request}`\n\nExample response: `{doc.AnswerExample}`\n\n");
+            details.Append(doc.Body is null ? "Query parameters:\n\n" : "Request fields:\n\n");
             if (doc.Body?.Name == "StepResult") details.Append("The same fields as the `session.result` frame.\n");
             else details.Append(Table(doc.Body?.Schema is { } schema
                 ? Rows(schema(), "", _ => true, null)
@@ -81,7 +84,8 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
         var plain = rows.Where(r => !r.Words.Success && r.Meaning.Split(' ').Length < 4 || r.Meaning == "As in the command.").ToList();
         var table = rows.Except(plain).Select(r => $"{r.Name} | {(r.Words.Success ? $"{r.Words.Value}. " : "")}{r.Meaning}").ToList();
         var text = table.Count == 0 ? "" : $"| Field | Description |\n|---|---|\n{string.Concat(table.Select(r => $"| {r} |\n"))}";
-        return text + (plain.Count == 0 ? "" : $"{(table.Count == 0 ? "" : "\nOther fields: ")}{string.Join(", ", plain.Select(r => r.Name))}.\n");
+        return text
+            + (plain.Count == 0 ? "" : $"{(table.Count == 0 ? "" : "\nOther fields: ")}{string.Join(", ", plain.Select(r => r.Name))}.\n");
     }
 
     private static string Lines(string head, IEnumerable<string> rows) =>

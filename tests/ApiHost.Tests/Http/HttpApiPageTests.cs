@@ -38,7 +38,7 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
 
             ## Roles
 
-            Roles are independent: no role includes another. Any other name in a token's roles is treated as a group, which approval rules can require.
+            Roles are independent: no role includes another. Any other name in a token's roles is a group, which approval rules can require.
 
             | Role | Permissions |
             |---|---|

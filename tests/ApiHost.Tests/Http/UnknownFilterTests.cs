@@ -27,7 +27,7 @@ public sealed class UnknownFilterTests(ApiFixture fixture)
             if (path == "/api/v1/events") continue;
             var taken = await everybody.Get(path + "?_=1");
             taken.Text.ShouldNotContain("\"_\"", customMessage: path);
-            taken.Text.ShouldNotContain("_ is not a parameter", customMessage: path);
+            taken.Text.ShouldNotContain("_ is not ", customMessage: path);
         }
     }
 

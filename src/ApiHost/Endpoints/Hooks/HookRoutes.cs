@@ -171,7 +171,7 @@ internal sealed class HookRoutes(
     private async Task<Hook?> Find(HttpContext context)
     {
         var actor = Caller.Of(context).Actor;
-        if (!hooks.Of(actor.Tenant).TryGetValue(Named.NameOf(context), out var hook)) await Named.Missing(context, "hook");
+        if (!hooks.Of(actor.Tenant).TryGetValue(Named.NameOf(context), out var hook)) await Named.Missing(context, "webhook");
         else if (await scope.CanReadAsync(actor, hook.Hook)) return hook.Hook;
         else await scope.WriteRefusalAsync(context, $"Webhook {hook.Name}");
         return null;

@@ -35,8 +35,7 @@ internal sealed partial class Authenticator(
     public async ValueTask<(Caller? Caller, TokenFault? Fault)> Judge(string? token, CancellationToken cancellationToken)
     {
         if (string.IsNullOrEmpty(token)) return default;
-        if (token.Length > TokenReader.MaxToken) return Refuse(new TokenFault("form",
-            $"exceeds the maximum length of {TokenReader.MaxToken} characters"));
+        if (token.Length > TokenReader.MaxToken) return Refuse(new TokenFault("form", $"is longer than {TokenReader.MaxToken} characters"));
         if (AccountTokens.Is(token))
         {
             var (account, wrong) = await accounts.Judge(token, cancellationToken);

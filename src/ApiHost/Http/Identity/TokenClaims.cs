@@ -159,5 +159,6 @@ internal sealed record TokenFault(string Claim, string Problem)
 
     /// <summary>As a sentence.</summary>
     public override string ToString() =>
-        Claim is "signature" or "header" or "form" or "checksum" or "account" ? $"its {Claim} {Problem}" : $"its claim {Claim} {Problem}";
+        Claim is "form" ? $"it {Problem}"
+        : Claim is "signature" or "header" or "checksum" or "account" ? $"its {Claim} {Problem}" : $"its claim {Claim} {Problem}";
 }

@@ -18,14 +18,14 @@ internal sealed class TokenReader(KeyRing keys, TokenClaims claims)
     /// <summary>The actor and the token's end, or why it is refused.</summary>
     public async ValueTask<TokenVerdict> Read(string token, CancellationToken cancellationToken)
     {
-        if (token.Length > MaxToken || token.AsSpan().Count('.') != 2) return Refused("form", "is not that of a JWT, or the token is too long");
+        if (token.Length > MaxToken || token.AsSpan().Count('.') != 2) return Refused("form", "is not a valid JWT, or is too long");
         try
         {
             return await Verify(new JsonWebToken(token), cancellationToken);
         }
         catch (Exception e) when (e is ArgumentException or JsonException or FormatException)
         {
-            return Refused("form", "is not that of a JWT, or a registered claim does not have the type that RFC 7519 requires");
+            return Refused("form", "is not a valid JWT, or a registered claim does not have the type that RFC 7519 requires");
         }
     }
 

@@ -85,8 +85,8 @@ internal sealed class SignInRoutes(ApiSettings settings, BrowserSession sessions
         var token = given?.Trim() ?? Mint(subject!);
         if (token is null || await sessions.Begin(context, token) is not { } caller)
         {
-            await ProblemAnswer.Write(context, "unauthorized", subject is null ? "The token is not valid for this server." : "No development "
-                + "identity has this name.");
+            await ProblemAnswer.Write(context, "unauthorized",
+                subject is null ? "The token is not valid for this server." : "No development identity has this name.");
             return;
         }
 
