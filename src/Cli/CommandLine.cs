@@ -83,8 +83,8 @@ internal static partial class CommandLine
     /// <summary>The parser names a value's type as the runtime does, which tells nobody what to write.</summary>
     private static string Words(string message) =>
         WrongType().Match(message) is { Success: true } match
-            ? $"'{match.Groups["value"]}' is no {(match.Groups["type"].Value.Contains("Int", StringComparison.Ordinal) ? "whole number" : "good value")}"
-                + $" for {match.Groups["place"]}"
+            ? $"invalid value '{match.Groups["value"]}' for {match.Groups["place"]}"
+                + (match.Groups["type"].Value.Contains("Int", StringComparison.Ordinal) ? ": expected an integer" : "")
             : message;
 
     [GeneratedRegex(
@@ -96,9 +96,9 @@ internal static partial class CommandLine
     internal static Command Root(CliContext context)
     {
         // No RootCommand: that one is called after the program's file, in every usage line.
-        var root = new Command("cavra", "Cavra Actors: runs an operator's runbook against a ticket and stops for a human where policy says so.")
+        var root = new Command("cavra", "Cavra runs operational runbooks safely, with policy checks, approvals, rollback and signed evidence.")
         {
-            new HelpOption(),
+            new HelpOption { Action = new GroupedHelpAction() },
             new VersionOption { Action = new PrintVersion() },
             RunCommands.Create(context),
             InvestigateCommand.Create(context),

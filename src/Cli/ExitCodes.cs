@@ -22,8 +22,8 @@ internal static class ExitCodes
     internal const int GoesOn = 5;
 
     internal const string Help =
-        "0 completed, 1 failed (also: the API refused or cannot be reached), 2 wrong usage, " +
-        "3 cancelled, 4 paused or waiting for a person, 5 still going (watching was stopped).";
+        "Exit codes: 0 completed, 1 failed (or a server or connection error), 2 usage error, 3 cancelled, 4 paused or waiting for a person, 5 still "
+            + "running when you stopped watching.";
 
     /// <summary>The code that mirrors a session's state.</summary>
     internal static int Mirror(string? state) => state switch

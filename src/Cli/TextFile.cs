@@ -16,7 +16,7 @@ internal static class TextFile
             while (await input.ReadAsync(buffer, cancellationToken) is > 0 and var count)
             {
                 await bytes.WriteAsync(buffer.AsMemory(0, count), cancellationToken);
-                if (bytes.Length > most) throw new CliFailureException($"{path} has more than {size}.", ExitCodes.Usage);
+                if (bytes.Length > most) throw new CliFailureException($"{path} is larger than {size}.", ExitCodes.Usage);
             }
 
             return bytes.ToArray();

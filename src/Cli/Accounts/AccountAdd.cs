@@ -12,40 +12,40 @@ internal static class AccountAdd
         var name = AccountCommands.Kind.Name();
         var kind = new Option<string>("--kind")
         {
-            Description = "What uses it: a program, or an AI agent.",
+            Description = "Account type: a program or an AI agent",
             DefaultValueFactory = _ => "account",
             HelpName = "account|agent",
         };
         kind.AcceptOnlyFromAmong("account", "agent");
         var owner = new Option<string?>("--owner")
         {
-            Description = "The person who answers for it and cannot approve what it starts; you when not given.",
+            Description = "Person responsible for the account, who cannot approve its runs (default: you)",
             HelpName = "NAME",
         };
-        var team = new Option<string?>("--team") { Description = "The team to ask about it.", HelpName = "NAME" };
-        var description = new Option<string?>("--description") { Description = "What it is for.", HelpName = "TEXT" };
-        var roles = Many("--role", "viewer or operator; operator when not given. May be repeated.", "ROLE");
+        var team = new Option<string?>("--team") { Description = "Team to contact about the account", HelpName = "NAME" };
+        var description = new Option<string?>("--description") { Description = "Purpose of the account", HelpName = "TEXT" };
+        var roles = Many("--role", "Role to grant: viewer or operator (repeatable; default: operator)", "ROLE");
         roles.AcceptOnlyFromAmong("viewer", "operator");
         var runbooks = Many(
             "--runbook",
-            "A runbook that it may run, or the beginning of several: 'rb-disk-*'; all when not given. May be repeated.",
+            "Runbook the account may run, or a prefix such as 'rb-disk-*' (repeatable; default: all)",
             "ID"
         );
-        var environments = Many("--environment", "An environment that it may act in; all when not given. May be repeated.", "dev|staging|prod");
+        var environments = Many("--environment", "Environment the account may use (repeatable; default: all)", "dev|staging|prod");
         environments.Aliases.Add("-e");
         environments.AcceptOnlyFromAmong("dev", "staging", "prod");
         var starts = new Option<int?>("--starts-per-day")
         {
-            Description = "Most runs that it may start within 24 hours; for an agent 50 when not given.",
+            Description = "Maximum runs per 24 hours (default for AI agents: 50)",
             HelpName = "N",
         };
-        var perHost = new Option<int?>("--starts-per-host") { Description = "Most runs within 24 hours that may act on one host.", HelpName = "N" };
-        var expires = LifeTime.Option("--expires-in", "When the account ends: 30d, 12h; never when not given.");
+        var perHost = new Option<int?>("--starts-per-host") { Description = "Maximum runs per host per 24 hours", HelpName = "N" };
+        var expires = LifeTime.Option("--expires-in", "Account lifetime, such as 30d or 12h (default: never expires)");
         var replace = new Option<bool>("--replace")
         {
-            Description = "Replace all limits of the account if there is one with this name; its tokens stay.",
+            Description = "Replace all limits of an existing account, keeping its tokens",
         };
-        var command = new Command("add", "Add an account.")
+        var command = new Command("add", "Add a service account")
         {
             name, kind, owner, team, description, roles, runbooks, environments, starts, perHost, expires, replace,
         };
@@ -65,7 +65,8 @@ internal static class AccountAdd
             }, call.Stop);
             if (call.Printer.Json) call.Printer.Document(stored);
             else AccountCommands.Print(call, stored);
-            if (!stored.Items("tokens").Any()) call.Printer.Remark($"It needs a token: {ThisCommand.Name} account token create {stored.Text("name")}");
+            if (!stored.Items("tokens").Any())
+                call.Printer.Remark($"To create a token for this account, run: {ThisCommand.Name} account token create {stored.Text("name")}");
             return ExitCodes.Ok;
         });
     }

@@ -10,17 +10,17 @@ internal static class AccountCommands
     internal static readonly NamedKind Kind = new("/api/v1/accounts", "account");
 
     internal static Command Create(CliContext context) =>
-        new("account", "Keep service accounts: identities with which programs and AI agents start runs.")
+        new("account", "Manage service accounts for programs and AI agents")
         {
             AccountAdd.Create(context),
             List(context),
-            Kind.Show(context, "Show an account with its limits and tokens.", Print),
-            Kind.Remove(context, "admin", "Remove an account with its tokens."),
-            Change(context, "enable", "Accept the account's tokens again.", "enabled"),
-            Change(context, "disable", "Refuse the account's tokens until it is enabled; its runs go on.", "disabled"),
+            Kind.Show(context, "Show a service account with its limits and tokens", Print),
+            Kind.Remove(context, "admin", "Remove a service account and its tokens"),
+            Change(context, "enable", "Enable a disabled service account", "enabled"),
+            Change(context, "disable", "Disable a service account without stopping its active runs", "disabled"),
             AccountTokenCommands.Create(context),
-            Agents(context, "stop-agents", "Refuse all requests of the tenant's AI agents; their runs go on.", "stop"),
-            Agents(context, "resume-agents", "Let the tenant's AI agents ask again.", "resume"),
+            Agents(context, "stop-agents", "Block all requests from AI agents without stopping their active runs", "stop"),
+            Agents(context, "resume-agents", "Allow requests from AI agents again", "resume"),
         };
 
     /// <summary>Prints an account as names and values, and its tokens.</summary>
@@ -41,12 +41,13 @@ internal static class AccountCommands
         );
         foreach (var token in account.Items("tokens"))
             call.Printer.Line(
-                $"token {token.Text("id")}: {Describe(token, call.Context.Time.GetUtcNow())}, made {token.Time("created_at")} by {token.Text("created_by")}"
+                $"token {token.Text("id")}: {Describe(token, call.Context.Time.GetUtcNow())}, created {token.Time("created_at")} by "
+                    + $"{token.Text("created_by")}"
             );
     }
 
     private static Command List(CliContext context) =>
-        new Command("list", "List the tenant's service accounts.").Acting(context, "viewer", async call =>
+        new Command("list", "List service accounts").Acting(context, "viewer", async call =>
         {
             var accounts = await WholeList.Read(call, Kind.Root + "?limit=200");
             call.Printer.Page(
@@ -64,7 +65,7 @@ internal static class AccountCommands
             if (call.Printer.Json) return ExitCodes.Ok;
             var agents = await call.Api.GetAsync(Kind.Root + "/agents", call.Stop);
             if (agents.IsTrue("stopped"))
-                call.Printer.Remark($"All agents were stopped by {agents.Text("by")} at {agents.Time("at")}: {agents.Text("reason")}");
+                call.Printer.Remark($"All AI agents were blocked by {agents.Text("by")} at {agents.Time("at")}: {agents.Text("reason")}");
             return ExitCodes.Ok;
         });
 
@@ -93,14 +94,15 @@ internal static class AccountCommands
             var agents = await call.Api.PostAsync($"{Kind.Root}/agents/{verb}", Members(call, reason), null, call.Stop);
             return call.Printer.Answer(
                 agents,
-                verb == "stop" ? $"all agents stopped; let them ask again with: {ThisCommand.Name} account resume-agents" : "agents may ask again");
+                verb == "stop" ? $"all AI agents are blocked; to unblock them, run: {ThisCommand.Name} account "
+                    + "resume-agents" : "AI agents are unblocked");
         });
     }
 
     private static Option<string> Reason() =>
         new("--reason")
         {
-            Description = "Why; each refusal repeats it.",
+            Description = "Reason, included in the error for each blocked request",
             Required = true,
             HelpName = "TEXT",
         };

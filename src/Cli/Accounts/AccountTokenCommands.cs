@@ -8,16 +8,16 @@ namespace Cavra.Actors.Cli.Accounts;
 internal static class AccountTokenCommands
 {
     internal static Command Create(CliContext context) =>
-        new("token", "Make, replace and revoke the tokens of an account.") { Make(context), Rotate(context), Revoke(context) };
+        new("token", "Create, rotate and revoke service account tokens") { Make(context), Rotate(context), Revoke(context) };
 
-    private static Argument<string> Token() => new("TOKEN") { Description = "The token's id, as cavra account show prints it." };
+    private static Argument<string> Token() => new("TOKEN") { Description = "Token ID, as shown by cavra account show" };
 
-    private static Option<TimeSpan?> Expires() => LifeTime.Option("--expires-in", "How long it is good; 90d when not given, 366d at most.");
+    private static Option<TimeSpan?> Expires() => LifeTime.Option("--expires-in", "Token lifetime, up to 366d (default: 90d)");
 
     private static Command Make(CliContext context)
     {
         var (name, expires) = (AccountCommands.Kind.Name(), Expires());
-        var command = new Command("create", "Make a token and print it: this once, alone on standard output.") { name, expires };
+        var command = new Command("create", "Create a token and print it once to standard output") { name, expires };
         return command.Acting(context, "admin", async call =>
             Print(call, await call.Api.PostAsync(
                 AccountCommands.Kind.Path(call.Value(name)) + "/tokens", json => LifeTime.Write(json, context, call.Value(expires)), null, call.Stop)));
@@ -26,8 +26,11 @@ internal static class AccountTokenCommands
     private static Command Rotate(CliContext context)
     {
         var (name, token, expires) = (AccountCommands.Kind.Name(), Token(), Expires());
-        var overlap = LifeTime.Option("--overlap", "For how long the old token is still accepted; 1h when not given, 7d at most.");
-        var command = new Command("rotate", "Make the successor of a token and print it; the old one ends soon.") { name, token, expires, overlap };
+        var overlap = LifeTime.Option("--overlap", "How long the old token stays valid, up to 7d (default: 1h)");
+        var command = new Command("rotate", "Create a replacement token and expire the old one after an overlap period")
+        {
+            name, token, expires, overlap,
+        };
         return command.Acting(context, "admin", async call =>
         {
             void Members(Utf8JsonWriter json)
@@ -43,10 +46,10 @@ internal static class AccountTokenCommands
     private static Command Revoke(CliContext context)
     {
         var (name, token) = (AccountCommands.Kind.Name(), Token());
-        return new Command("revoke", "Revoke a token; runs that it started go on.") { name, token }.Acting(context, "admin", async call =>
+        return new Command("revoke", "Revoke a token without stopping the runs it started") { name, token }.Acting(context, "admin", async call =>
         {
             var account = await call.Api.DeleteAsync(Path(call, name, token), call.Stop);
-            return call.Printer.Answer(account, $"{call.Value(token)} of {account.Text("name")} revoked");
+            return call.Printer.Answer(account, $"revoked token {call.Value(token)} of account {account.Text("name")}");
         });
     }
 
@@ -58,7 +61,8 @@ internal static class AccountTokenCommands
         if (call.Printer.WroteJson(made)) return ExitCodes.Ok;
         call.Printer.Line(made.Text("secret"));
         call.Printer.Remark(
-            $"{made.Text("id")} of {made.Text("account.name")}, until {made.Time("expires_at")}. It is not shown again; give it to the program as CAVRA_TOKEN."
+            $"Token {made.Text("id")} for {made.Text("account.name")} expires {made.Time("expires_at")}. It will not be shown again. Pass it to the "
+                + "program as CAVRA_TOKEN."
         );
         return ExitCodes.Ok;
     }

@@ -14,7 +14,7 @@ internal static class LifeTime
         CustomParser = result =>
         {
             if (DurationText.TryParse(result.Tokens[0].Value, out var duration) && duration >= TimeSpan.Zero) return duration;
-            result.AddError($"'{result.Tokens[0].Value}' is no duration; write 90d, 12h or 30m.");
+            result.AddError($"'{result.Tokens[0].Value}' is not a valid duration. Use a value such as 90d, 12h or 30m.");
             return null;
         },
     };

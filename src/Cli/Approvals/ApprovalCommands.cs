@@ -8,16 +8,21 @@ namespace Cavra.Actors.Cli.Approvals;
 /// <summary><c>cavra approve</c>, <c>reject</c> and <c>approvals</c>.</summary>
 internal static class ApprovalCommands
 {
-    internal static Command Approve(CliContext context) => Decide(context, "approve", "Approve a step that waits.", approved: true);
+    internal static Command Approve(CliContext context) => Decide(context, "approve", "Approve a step that is waiting for approval", approved: true);
 
     internal static Command Reject(CliContext context) =>
-        Decide(context, "reject", "Reject a step that waits; the run pauses for a directive.", approved: false);
+        Decide(context, "reject", "Reject a step and pause its run", approved: false);
 
     internal static Command List(CliContext context)
     {
-        var state = new Option<string>("--state") { Description = "Which.", DefaultValueFactory = _ => "open", HelpName = "open|decided|all" };
+        var state = new Option<string>("--state")
+        {
+            Description = "Filter by state",
+            DefaultValueFactory = _ => "open",
+            HelpName = "open|decided|all",
+        };
         state.AcceptOnlyFromAmong("open", "decided", "all");
-        var command = new Command("approvals", "List what waits for a decision, least time left first.") { state };
+        var command = new Command("approvals", "List pending approvals, earliest expiry first") { state };
         return command.Acting(context, "approver", async call =>
         {
             var page = await call.Api.GetAsync($"/api/v1/approvals?state={call.Value(state)}&limit=200", call.Stop);
@@ -25,17 +30,17 @@ internal static class ApprovalCommands
             var questions = call.Value(state) == "open" ? await OpenQuestions.FindAsync(call) : [];
             call.Printer.Table(
                 page.Items("items"),
-                questions.Count > 0 ? "nothing waits for an approval" : "nothing waits for a decision",
+                questions.Count > 0 ? "no pending approvals" : "no pending approvals or questions",
                 new Column("RUN", "session_id"),
                 new Column("STEP", JsonRead.Steps),
                 new Column("TICKET", "ticket_id"),
                 new Column("RUNBOOK", "runbook_id"),
-                new Column("BLAST", "blast_radius"),
+                new Column("BLAST RADIUS", "blast_radius"),
                 new Column("ENV", "environment"),
                 new Column("NEEDS", "quorum"),
                 new Column("STATE", "state"),
-                new Column("LEFT", TimeLeft),
-                new Column("YOU", item => item.IsTrue("eligible") ? "may decide" : item.Text("ineligible_reason")));
+                new Column("TIME LEFT", TimeLeft),
+                new Column("YOU", item => item.IsTrue("eligible") ? "can approve" : item.Text("ineligible_reason")));
             foreach (var item in page.Items("items")) What(call.Printer, item, context.Time.GetUtcNow());
             foreach (var question in questions) call.Printer.Line(question);
             return ExitCodes.Ok;
@@ -45,11 +50,15 @@ internal static class ApprovalCommands
     private static Command Decide(CliContext context, string verb, string description, bool approved)
     {
         var id = RunCommands.Id();
-        var step = new Option<int?>("--step", "-s") { Description = "The step's number; may be left out when one approval is open.", HelpName = "N" };
-        var notes = new Option<string?>("--notes", "-n") { Description = "Kept with the decision.", HelpName = "TEXT" };
-        var role = new Option<string?>("--role") { Description = "The role or group in which you decide, when you hold several.", HelpName = "ROLE" };
-        var approval = new Option<string?>("--approval-id") { Description = "Decide exactly this approval.", HelpName = "ID" };
-        var digest = new Option<string?>("--digest") { Description = "Decide only if exactly this would run.", HelpName = "SHA256" };
+        var step = new Option<int?>("--step", "-s") { Description = "Step number (optional if only one approval is pending)", HelpName = "N" };
+        var notes = new Option<string?>("--notes", "-n") { Description = "Comment to record with the decision", HelpName = "TEXT" };
+        var role = new Option<string?>("--role") { Description = "Role or group to act as, if you have several", HelpName = "ROLE" };
+        var approval = new Option<string?>("--approval-id") { Description = "Apply the decision only to this approval", HelpName = "ID" };
+        var digest = new Option<string?>("--digest")
+        {
+            Description = "Apply the decision only if the step still has this digest",
+            HelpName = "SHA256",
+        };
         var command = new Command(verb, description) { id, step, notes, role, approval, digest };
         return command.Acting(context, "approver", async call =>
         {
@@ -71,7 +80,8 @@ internal static class ApprovalCommands
             );
             return call.Printer.Answer(
                 answer,
-                $"run {session}: step {number} {(approved ? "approved" : "rejected")}; now {answer.Text("state")}{Missing(answer, number)}");
+                $"run {session}: step {number} {(approved ? "approved" : "rejected")}; "
+                    + $"now {StateNames.FormatRun(answer.Text("state"))}{Missing(answer, number)}");
         });
     }
 
@@ -82,8 +92,9 @@ internal static class ApprovalCommands
         return open.Count switch
         {
             1 => open[0],
-            0 => throw new CliFailureException($"run {session} is {run.Text("state")}; no approval is open."),
-            _ => throw new CliFailureException($"several approvals are open; say which: --step {string.Join(" or ", open)}.", ExitCodes.Usage),
+            0 => throw new CliFailureException($"run {session} has no pending approval (state: {StateNames.FormatRun(run.Text("state"))})."),
+            _ => throw new CliFailureException(
+                $"several approvals are pending. Select one with --step {string.Join(" or ", open)}.", ExitCodes.Usage),
         };
     }
 
@@ -91,7 +102,7 @@ internal static class ApprovalCommands
     private static string Missing(JsonElement session, int step) =>
         session.Items("approvals").LastOrDefault(a => IsOpen(a) && a.Items("step_numbers").Any(n => n.GetInt32() == step))
             is { ValueKind: JsonValueKind.Object } open
-            ? string.Create(CultureInfo.InvariantCulture, $"; {open.Items("votes").Count()} vote(s) so far, needs {open.Text("quorum")}")
+            ? string.Create(CultureInfo.InvariantCulture, $"; votes so far: {open.Items("votes").Count()}, requires {open.Text("quorum")}")
             : "";
 
     private static bool IsOpen(JsonElement approval) => approval.Text("state") is "pending" or "notified";
@@ -103,13 +114,13 @@ internal static class ApprovalCommands
         printer.Line($"run {item.Text("session_id")}, {item.Text("title")}, started by {item.Text("requested_by")}");
         if (item.Text("origin.reason") is { Length: > 0 } reason)
         {
-            printer.Line(item.Text("origin.source") == "hook" ? $"  alert of {item.Text("origin.name")}:" : "  reason given:");
+            printer.Line(item.Text("origin.source") == "hook" ? $"  alert from {item.Text("origin.name")}:" : "  reason:");
             printer.Block(reason);
         }
         if (item.Text("origin.expected_outcome") is { Length: > 0 } outcome) printer.Line($"  expected outcome: {outcome}");
-        if (item.Text("origin.security_effect") is { Length: > 0 } effect) printer.Line($"  effect on security: {effect}");
-        if (item.Text("requester_problem") is { Length: > 0 } problem) printer.Line($"  mind: {problem}");
-        foreach (var rule in item.Items("rules")) printer.Line($"  asked because: {rule.Text("reason")} [{rule.Text("id")}]");
+        if (item.Text("origin.security_effect") is { Length: > 0 } effect) printer.Line($"  security impact: {effect}");
+        if (item.Text("requester_problem") is { Length: > 0 } problem) printer.Line($"  warning: {problem}");
+        foreach (var rule in item.Items("rules")) printer.Line($"  approval required: {rule.Text("reason")} [{rule.Text("id")}]");
         // What is repeated for other hosts has one sheet, with all of them. Approvals of older releases have none.
         var sheets = item.Items("steps").ToDictionary(s => s.Text("step_number"));
         foreach (var (step, command) in item.Items("step_numbers").Select(JsonRead.Shown).Zip(item.Items("commands")))

@@ -12,11 +12,11 @@ internal static class AskedBecause
 
     private static readonly Dictionary<string, string> Changes = new(StringComparer.Ordinal)
     {
-        ["gate.below-confidence"] = "`confidence_score: 0.95` says that you are sure of the step",
-        ["two-key.high-blast"] = "fewer hosts, or a smaller `blast_radius` where it is true, need one approval",
-        ["gate.high-blast"] = "fewer hosts, or a smaller `blast_radius` where it is true",
-        ["two-key.irreversible"] = "a `rollback` in place of `irreversible` needs one approval",
-        ["gate.prod"] = "steps that only read need nobody with `reading_asks_nobody` in the policy's data, and `--mode once` asks once for all",
+        ["gate.below-confidence"] = "set `confidence_score: 0.95` if you are confident that the step is safe",
+        ["two-key.high-blast"] = "target fewer hosts, or lower `blast_radius` if it is overstated, to require only one approval",
+        ["gate.high-blast"] = "target fewer hosts, or lower `blast_radius` if it is overstated",
+        ["two-key.irreversible"] = "replace `irreversible` with a `rollback` to require only one approval",
+        ["gate.prod"] = "set `reading_asks_nobody` in the policy to auto-approve read-only steps, or use `--mode once` to approve all steps together",
     };
 
     /// <summary>The reasons as one text; empty without any.</summary>

@@ -11,17 +11,18 @@ internal static class Findings
         var steps = findings.Items("steps").ToList();
         foreach (var preview in steps.Where(IsPreview).Reverse())
         {
-            printer.Line($"  {preview.Text("name")}{(preview.IsTrue("has_more") ? " (the first part)" : "")}, as you approve it:");
+            printer.Line($"  {preview.Text("name")}{(preview.IsTrue("has_more") ? " (truncated)" : "")}, covered by your approval:");
             PrintOutput(printer, preview);
         }
 
-        if (findings.IsTrue("has_more_previews")) printer.Line("  more would change than stands here, and you approve that too: cavra run output shows all of it");
-        if (!steps.TrueForAll(IsPreview)) printer.Line("  found before (output of earlier steps, which the approval does not cover):");
+        if (findings.IsTrue("has_more_previews"))
+            printer.Line("  Your approval also covers changes that are not shown here. To see them all, use cavra run output.");
+        if (!steps.TrueForAll(IsPreview)) printer.Line("  output of earlier steps (not covered by your approval):");
         foreach (var step in steps.Where(s => !IsPreview(s)))
         {
             var code = step.Number("exit_code") is { } exit ? $", exit code {exit}" : "";
-            var more = step.IsTrue("has_more") ? ", the end of its output" : "";
-            printer.Line($"  step {step.Text("step_number")}, {step.Text("name")}: {step.Text("state")}{code}, {Ago(step, now)}{more}");
+            var more = step.IsTrue("has_more") ? ", last lines of output" : "";
+            printer.Line($"  step {step.Text("step_number")}, {step.Text("name")}: {StateNames.FormatStep(step.Text("state"))}{code}, {Ago(step, now)}{more}");
             PrintOutput(printer, step);
         }
     }

@@ -21,11 +21,11 @@ internal static class OpenQuestions
             var session = await call.Api.GetAsync(RunCommands.Path(run.Number("session_id") ?? 0), call.Stop);
             if (RunAnswer.OpenQuestion(session) is not { } step) continue;
             var id = session.Text("session_id");
-            lines.Add($"run {id} asks a question at step {step.Text("step_number")} {step.Text("name")}: {ThisCommand.Name} run show {id}, "
+            lines.Add($"run {id} is waiting for an answer at step {step.Text("step_number")} {step.Text("name")}: {ThisCommand.Name} run show {id}, "
                 + $"then {RunAnswer.FormatCommand(session, step)}");
         }
 
-        if (asking.Count > Most) lines.Add($"others may ask too: {ThisCommand.Name} run list --state paused");
+        if (asking.Count > Most) lines.Add($"more runs may be waiting for an answer: {ThisCommand.Name} run list --state paused");
         return lines;
     }
 

@@ -12,7 +12,7 @@ internal static class AssuranceCommands
     private const string Audits = Drills + "/acknowledgements/audit-delivery";
 
     internal static Command Create(CliContext context) =>
-        new("assurance", "Release assurance: drill notifications, audit deliveries, retries and the retry worker's health.")
+        new("assurance", "Manage rollback drills and audit delivery retries")
         {
             Health(context),
             ScheduleCommand.Create(context),
@@ -23,7 +23,7 @@ internal static class AssuranceCommands
         };
 
     private static Command Health(CliContext context) =>
-        new Command("health", "Show how the audit retry worker is, and what to do.").Acting(context, "viewer", async call =>
+        new Command("health", "Show the audit retry worker's health and recommended actions").Acting(context, "viewer", async call =>
         {
             var health = await call.Api.GetAsync(Audits + "/worker-health", call.Stop);
             if (call.Printer.WroteJson(health))
@@ -33,7 +33,7 @@ internal static class AssuranceCommands
                 ("state", health.Text("health_id")),
                 ("last run", health.Time("latest_run_at")),
                 ("failed deliveries", health.Text("connector_delivery_failure_count")),
-                ("to be tried again", health.Text("retryable_count"))
+                ("retryable", health.Text("retryable_count"))
             );
             foreach (var (alert, advice) in health.Items("alerts").Zip(health.Items("recommendations")))
                 call.Printer.Line($"{alert.Text("severity")}: {alert.Text("message")} {JsonRead.Shown(advice)}");
@@ -42,20 +42,26 @@ internal static class AssuranceCommands
 
     private static Command Deliver(CliContext context)
     {
-        var what = new Argument<string>("WHAT")
+        var what = new Argument<string>("TYPE")
         {
-            Description = "drill: notify a schedule's routes. audit: export and deliver who acknowledged. alert: tell of the retry worker's health.",
+            Description = "What to send: drill (a drill notification), audit (the acknowledgement audit export) or alert (a retry worker health "
+                + "alert)",
         };
         what.AcceptOnlyFromAmong("drill", "audit", "alert");
         var provider = new Option<string>("--provider", "-p")
         {
-            Description = "To whom: types of connectors, with commas.",
+            Description = "Comma-separated connector types to send to",
             DefaultValueFactory = _ => "all",
             HelpName = "TYPE",
         };
-        var schedule = new Option<string?>("--schedule") { Description = "drill: the schedule; audit: only its routes.", HelpName = "ID" };
-        var force = new Option<bool>("--force") { Description = "drill: also when none is due. alert: also those who know." };
-        return new Command("deliver", "Tell connectors.") { what, provider, schedule, force }.Acting(context, "operator", async call =>
+        var schedule = new Option<string?>("--schedule")
+        {
+            Description = "Drill schedule to send notifications for, or to limit the audit export to",
+            HelpName = "ID",
+        };
+        var force = new Option<bool>("--force") { Description = "Send even if no drill is due or the alert was already sent" };
+        return new Command("deliver",
+            "Send a drill notification, audit export or health alert") { what, provider, schedule, force }.Acting(context, "operator", async call =>
         {
             var path = call.Value(what) switch { "drill" => Drills + "/deliver", "audit" => Audits, _ => Audits + "/worker-health-alerts/deliver" };
             var answer = await call.Api.PostAsync(
@@ -78,9 +84,9 @@ internal static class AssuranceCommands
                 );
                 call.Printer.Table(
                     answer.Items("delivery.deliveries"),
-                    "nobody was told: nothing is wrong, or they know",
+                    "nothing was sent: there is no problem to report, or it was already reported",
                     new Column("PROVIDER", "provider"),
-                    new Column("TOOK IT", "success"),
+                    new Column("DELIVERED", "success"),
                     new Column("STATUS", "status_code"),
                     new Column("ATTEMPTS", "attempt_count"),
                     new Column("ERROR", "error"));
@@ -92,22 +98,30 @@ internal static class AssuranceCommands
 
     private static Command Acknowledge(CliContext context)
     {
-        var id = new Argument<string>("ID") { Description = "A schedule, a health state (gordackhealth-...) or a retry plan (gordackretry-...)." };
-        var provider = new Option<string>("--provider", "-p") { Description = "The provider that told.", Required = true, HelpName = "TYPE" };
+        var id = new Argument<string>("ID")
+        {
+            Description = "ID of a drill schedule, health report (gordackhealth-...) or retry plan (gordackretry-...)",
+        };
+        var provider = new Option<string>("--provider", "-p")
+        {
+            Description = "Provider that sent the notification",
+            Required = true,
+            HelpName = "TYPE",
+        };
         var by = new Option<string>("--by")
         {
-            Description = "A name or a role, for readers. Who is signed in is noted anyway.",
+            Description = "Name or role to display; the signed-in user is always recorded as well",
             DefaultValueFactory = _ => "cli",
             HelpName = "NAME",
         };
         var state = new Option<string?>("--state")
         {
-            Description = "acknowledged (when absent), resolved, escalated or dismissed; "
-                + "of retries accepted (when absent), deferred, escalated, resolved or dismissed.",
+            Description = "State to record: acknowledged (default), resolved, escalated or dismissed. For retries: accepted (default), deferred, "
+                + "escalated, resolved or dismissed.",
             HelpName = "STATE",
         };
-        var notes = new Option<string?>("--notes", "-n") { Description = "Notes.", HelpName = "TEXT" };
-        return new Command("ack", "Acknowledge a notification, an alert or retries. Retries are carried out by the worker, not by this.")
+        var notes = new Option<string?>("--notes", "-n") { Description = "Comment to record with the acknowledgement", HelpName = "TEXT" };
+        return new Command("ack", "Acknowledge a notification, alert or retry plan (does not run retries)")
         {
             id,
             provider,
@@ -138,7 +152,7 @@ internal static class AssuranceCommands
     }
 
     private static Command PlanRetry(CliContext context) =>
-        new Command("plan-retry", "Decide what becomes of failed audit deliveries; sends nothing.").Acting(context, "operator", async call =>
+        new Command("plan-retry", "Plan retries for failed audit deliveries without sending anything").Acting(context, "operator", async call =>
         {
             var answer = await call.Api.PostAsync(
                 Audits + "/retry-plan",
@@ -151,7 +165,7 @@ internal static class AssuranceCommands
             call.Printer.Facts(("plan", answer.Text("plan.retry_plan_id")));
             call.Printer.Table(
                 answer.Items("plan.retry_decisions"),
-                "no delivery has failed",
+                "no failed deliveries",
                 new Column("DELIVERY", "delivery_id"),
                 new Column("PROVIDER", "provider"),
                 new Column("ACTION", "action"),
@@ -164,15 +178,15 @@ internal static class AssuranceCommands
 
     private static Command RunWorker(CliContext context)
     {
-        var live = new Option<bool>("--live") { Description = "Carry out retries that were accepted." };
+        var live = new Option<bool>("--live") { Description = "Perform the accepted retries" };
         var interval = new Option<int>("--interval")
         {
-            Description = "Minutes until the next run, which the worker begins itself.",
+            Description = "Minutes between automatic runs of the retry worker",
             DefaultValueFactory = _ => 60,
             HelpName = "N",
         };
-        var disable = new Option<bool>("--disable") { Description = "End the worker's schedule." };
-        return new Command("run-worker", "Run the audit retry worker: dry unless --live.") { live, interval, disable }.Acting(
+        var disable = new Option<bool>("--disable") { Description = "Disable the retry worker's schedule" };
+        return new Command("run-worker", "Run the audit retry worker (a dry run unless you pass --live)") { live, interval, disable }.Acting(
             context,
             "operator",
             async call =>
@@ -201,7 +215,7 @@ internal static class AssuranceCommands
                 );
                 call.Printer.Table(
                     answer.Items("retry_results"),
-                    "nothing to try again",
+                    "nothing to retry",
                     new Column("DELIVERY", "decision.delivery_id"),
                     new Column("PROVIDER", "decision.provider"),
                     new Column("DELIVERED", "delivery.success"),

@@ -11,9 +11,9 @@ internal static class SaasCommands
 {
     internal static Command Create(CliContext context)
     {
-        var contract = new Command("contract", "Print what the public SaaS contract is.");
+        var contract = new Command("contract", "Print the public SaaS contract");
         contract.SetAction(_ => Print(context, SaasContract.Description));
-        return new Command("saas", "Print requests and responses of the public-safe SaaS contract.")
+        return new Command("saas", "Print SaaS contract requests and responses")
         {
             contract,
             Automation(context),
@@ -24,7 +24,7 @@ internal static class SaasCommands
     private static Command Handoff(CliContext context)
     {
         var fields = new Fields();
-        var command = new Command("worker-handoff", "Print the pair for handing operating checks to workers.")
+        var command = new Command("worker-handoff", "Print the request and response for a worker handoff")
         {
             fields.Tenant,
             fields.Text("--requested-by", "requested_by"),
@@ -46,7 +46,7 @@ internal static class SaasCommands
     private static Command Automation(CliContext context)
     {
         var fields = new Fields();
-        var command = new Command("operating-automation", "Print the pair for operating automation.")
+        var command = new Command("operating-automation", "Print the request and response for operating automation")
         {
             fields.Tenant,
             fields.Text("--requested-by", "requested_by"),
@@ -82,18 +82,18 @@ internal static class SaasCommands
     {
         private readonly List<(string Name, Func<ParseResult, JsonNode?> Read)> _fields = [];
 
-        internal Argument<string> Tenant { get; } = new("TENANT_ID") { Description = "The tenant." };
+        internal Argument<string> Tenant { get; } = new("TENANT_ID") { Description = "Tenant ID" };
 
         internal Option<string?> Text(string option, string field, string help = "TEXT")
         {
-            var made = new Option<string?>(option) { HelpName = help };
+            var made = new Option<string?>(option) { Description = $"Value of the {field} field", HelpName = help };
             _fields.Add((field, parsed => parsed.GetValue(made) is { } text ? JsonValue.Create(text) : null));
             return made;
         }
 
         internal Option<string[]> Texts(string option, string field)
         {
-            var made = new Option<string[]>(option) { Description = "May be given several times.", HelpName = "TEXT" };
+            var made = new Option<string[]>(option) { Description = $"Item to add to the {field} list (repeatable)", HelpName = "TEXT" };
             _fields.Add(
                 (field, parsed =>
                     parsed.GetValue(made) is { Length: > 0 } texts ? new JsonArray([.. texts.Select(t => (JsonNode)JsonValue.Create(t))]) : null

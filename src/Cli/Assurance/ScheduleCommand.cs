@@ -9,14 +9,18 @@ internal static class ScheduleCommand
 {
     internal static Command Create(CliContext context)
     {
-        var id = new Argument<string>("ID") { Description = "The schedule's name. One that is stored already is replaced as a whole." };
-        var cadence = new Option<string?>("--cadence") { Description = "How often: daily, weekly, monthly or quarterly.", HelpName = "WORD" };
-        var next = new Option<string?>("--next") { Description = "When the next drill is due; else one cadence after the last.", HelpName = "TIME" };
-        var last = new Option<string?>("--last") { Description = "When the last drill was.", HelpName = "TIME" };
-        var owner = new Option<string?>("--owner") { Description = "The team that answers for the drill.", HelpName = "NAME" };
-        var title = new Option<string?>("--title") { Description = "For people.", HelpName = "TEXT" };
-        var providers = new Option<string?>("--provider", "-p") { Description = "Types of connectors to notify, with commas.", HelpName = "TYPE" };
-        var command = new Command("schedule", "Store when a rollback drill is due.") { id, cadence, next, last, owner, title, providers };
+        var id = new Argument<string>("ID") { Description = "Schedule name; an existing schedule with this name is replaced" };
+        var cadence = new Option<string?>("--cadence") { Description = "Drill frequency: daily, weekly, monthly or quarterly", HelpName = "WORD" };
+        var next = new Option<string?>("--next")
+        {
+            Description = "Due date of the next drill (default: one interval after the last drill)",
+            HelpName = "TIME",
+        };
+        var last = new Option<string?>("--last") { Description = "Date of the last drill", HelpName = "TIME" };
+        var owner = new Option<string?>("--owner") { Description = "Team responsible for the drill", HelpName = "NAME" };
+        var title = new Option<string?>("--title") { Description = "Display name", HelpName = "TEXT" };
+        var providers = new Option<string?>("--provider", "-p") { Description = "Comma-separated connector types to notify", HelpName = "TYPE" };
+        var command = new Command("schedule", "Create or replace a rollback drill schedule") { id, cadence, next, last, owner, title, providers };
         var texts = new[] { ("title", title), ("owner", owner), ("cadence", cadence), ("next_drill_at", next), ("last_drill_at", last) };
         return command.Acting(context, "operator", async call =>
         {

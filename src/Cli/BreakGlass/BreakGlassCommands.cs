@@ -13,7 +13,8 @@ internal static class BreakGlassCommands
     internal static Command Create(CliContext context) =>
         new(
             "break-glass",
-            "Emergency access for one ticket: two admins open it, then an admin's approval (cavra approve --role admin) stands in for a missing quorum; an auditor closes it."
+            "Manage emergency access for a ticket\nOne admin requests access and a second admin confirms it. While it is active, an admin's approval "
+                + "(cavra approve --role admin) replaces a missing quorum. An auditor reviews and closes it."
         )
         {
             Request(context),
@@ -24,10 +25,15 @@ internal static class BreakGlassCommands
 
     private static Command Request(CliContext context)
     {
-        var ticket = new Option<string>("--ticket", "-t") { Description = "The ticket.", Required = true, HelpName = "TICKET" };
-        var reason = new Option<string>("--reason", "-r") { Description = "Why; kept in the audit log.", Required = true, HelpName = "TEXT" };
-        var hours = new Option<int>("--hours") { Description = "How long it is in force, 1 to 4.", DefaultValueFactory = _ => 1, HelpName = "N" };
-        var command = new Command("request", "Ask for it; another admin has to confirm.") { ticket, reason, hours };
+        var ticket = new Option<string>("--ticket", "-t")
+        {
+            Description = "Ticket that needs emergency access",
+            Required = true,
+            HelpName = "TICKET",
+        };
+        var reason = new Option<string>("--reason", "-r") { Description = "Reason, recorded in the audit log", Required = true, HelpName = "TEXT" };
+        var hours = new Option<int>("--hours") { Description = "Duration in hours, from 1 to 4", DefaultValueFactory = _ => 1, HelpName = "N" };
+        var command = new Command("request", "Request emergency access, which another admin must confirm") { ticket, reason, hours };
         return command.Acting(context, "admin", async call => Print(call, await call.Api.PostAsync(
             Path,
             json =>
@@ -43,7 +49,7 @@ internal static class BreakGlassCommands
     private static Command Confirm(CliContext context)
     {
         var id = Id();
-        var command = new Command("confirm", "Confirm another admin's request: it is in force.") { id };
+        var command = new Command("confirm", "Confirm another admin's request and activate emergency access") { id };
         return command.Acting(context, "admin2", async call =>
             Print(call, await call.Api.PostAsync(Of(call.Value(id), "/confirm"), _ => { }, RunStart.NewKey(), call.Stop))
         );
@@ -52,25 +58,25 @@ internal static class BreakGlassCommands
     private static Command Review(CliContext context)
     {
         var id = Id();
-        var notes = new Option<string>("--notes", "-n") { Description = "What it was used for.", Required = true, HelpName = "TEXT" };
-        var command = new Command("review", "Close it, as an auditor; one that is still in force ends.") { id, notes };
+        var notes = new Option<string>("--notes", "-n") { Description = "How the emergency access was used", Required = true, HelpName = "TEXT" };
+        var command = new Command("review", "Review and close a request, ending any active access (auditors only)") { id, notes };
         return command.Acting(context, "auditor", async call => Print(call, await call.Api.PostAsync(
             Of(call.Value(id), "/review"), json => json.WriteString("notes", call.Value(notes)), RunStart.NewKey(), call.Stop)));
     }
 
     private static Command List(CliContext context)
     {
-        var command = new Command("list", "List them, newest first.");
+        var command = new Command("list", "List break-glass requests, newest first");
         return command.Acting(context, "viewer", async call =>
         {
             var page = await call.Api.GetAsync(Path + "?limit=200", call.Stop);
             return call.Printer.Page(
                 page,
-                "the glass was never broken",
+                "no break-glass requests",
                 new Column("ID", "break_glass_id"),
                 new Column("TICKET", "ticket_id"),
                 new Column("STATE", "state"),
-                new Column("ASKED BY", "requested_by"),
+                new Column("REQUESTED BY", "requested_by"),
                 new Column("CONFIRMED BY", "confirmed_by"),
                 new Column("UNTIL", item => item.Time("expires_at")),
                 new Column("REVIEW DUE", item => item.Time("review_due_at")),
@@ -78,7 +84,7 @@ internal static class BreakGlassCommands
         });
     }
 
-    private static Argument<string> Id() => new("ID") { Description = "Its id, bg-..." };
+    private static Argument<string> Id() => new("ID") { Description = "Break-glass request ID (bg-...)" };
 
     private static string Of(string id, string rest) => string.Create(CultureInfo.InvariantCulture, $"{Path}/{Uri.EscapeDataString(id)}{rest}");
 
@@ -89,7 +95,7 @@ internal static class BreakGlassCommands
             ("break-glass", item.Text("break_glass_id")),
             ("state", item.Text("state")),
             ("ticket", item.Text("ticket_id")),
-            ("asked by", item.Text("requested_by")),
+            ("requested by", item.Text("requested_by")),
             ("confirmed by", item.Text("confirmed_by")),
             ("until", item.Time("expires_at")),
             ("review due", item.Time("review_due_at")));

@@ -41,7 +41,7 @@ internal static class Candidates
                 : await KnownNames.Of(context, parsed, of, begun, stop);
     }
 
-    private static (string Word, string About) Told(Symbol symbol) => (symbol.Name, symbol.Description ?? "");
+    private static (string Word, string About) Told(Symbol symbol) => (symbol.Name, GroupedHelpAction.GetSummary(symbol));
 
     private static bool TakesValue(Option option) => option.ValueType != typeof(bool) && option.Arity.MaximumNumberOfValues > 0;
 

@@ -8,9 +8,9 @@ internal static class CompletionCommand
 {
     internal static Command Create(CliContext context)
     {
-        var shell = new Argument<string>("SHELL") { Description = "The shell." };
+        var shell = new Argument<string>("SHELL") { Description = "Shell to generate the script for" };
         shell.AcceptOnlyFromAmong("bash", "zsh", "fish");
-        var command = new Command("completion", "Print what makes a shell complete commands, options and names.") { shell, Words(context) };
+        var command = new Command("completion", "Generate shell completion scripts") { shell, Words(context) };
         command.SetAction(parsed => context.Out.Write(Script(parsed.GetRequiredValue(shell))));
         return command;
     }
@@ -19,10 +19,10 @@ internal static class CompletionCommand
     {
         var words = new Argument<string[]>("WORD")
         {
-            Description = "The words behind `cavra`, the one at the cursor last.",
+            Description = "Words after `cavra`, ending with the word at the cursor",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var command = new Command("words", "Print what may stand at the cursor: a word, a tab, what it is.") { words };
+        var command = new Command("words", "Print completion candidates and their descriptions, separated by a tab") { words };
         command.Hidden = true;
         command.SetAction(async (parsed, stop) =>
         {

@@ -50,7 +50,8 @@ internal sealed class ApiClient : IDisposable
             }
             catch (NoVerdictException e) when (idempotencyKey is not null && tries < Pauses.Length)
             {
-                _remark($"no verdict yet, asking again in {Pauses[tries].TotalSeconds:0} s (nothing happens twice): {e.Message.Split('\n')[0]}");
+                _remark($"request not confirmed, retrying in {Pauses[tries].TotalSeconds:0} s (it will not be applied twice): "
+                    + $"{e.Message.Split('\n')[0]}");
                 await _delay(Pauses[tries], cancellationToken);
             }
         }
@@ -92,11 +93,11 @@ internal sealed class ApiClient : IDisposable
         }
         catch (Exception e) when (e is HttpRequestException or HttpIOException)
         {
-            throw new CliFailureException($"the API at {Target.Api} could not be reached or broke off: {e.Message} Is `{ThisCommand.Name} up` running?");
+            throw new CliFailureException($"the connection to the server at {Target.Api} failed: {e.Message} Is `{ThisCommand.Name} up` running?");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new CliFailureException($"{Target.Api} did not answer within {Timeout.TotalSeconds:0} s.");
+            throw new CliFailureException($"{Target.Api} did not respond within {Timeout.TotalSeconds:0} s.");
         }
     }
 
@@ -122,8 +123,9 @@ internal sealed class ApiClient : IDisposable
                 tries = to.Length > before ? 0 : tries;
                 if (tries == Pauses.Length)
                     throw new CliFailureException(
-                        $"the API at {Target.Api} could not be reached or broke off: {e.Message} What came is there; the same call goes on with it.");
-                _remark($"the connection broke off, going on in {Pauses[tries].TotalSeconds:0} s");
+                        $"the connection to the server at {Target.Api} failed: {e.Message} The partial download was kept. Run the same command again "
+                            + "to resume it.");
+                _remark($"connection lost, resuming in {Pauses[tries].TotalSeconds:0} s");
                 await _delay(Pauses[tries++], cancellationToken);
             }
         }
@@ -135,7 +137,7 @@ internal sealed class ApiClient : IDisposable
     private string Address(string path)
     {
         var address = Target.Api.AbsoluteUri.TrimEnd('/') + path;
-        return PathSegments.Dots(address) is { } dots ? throw new CliFailureException($"{dots} is no name.", ExitCodes.Usage) : address;
+        return PathSegments.Dots(address) is { } dots ? throw new CliFailureException($"{dots} is not a valid name.", ExitCodes.Usage) : address;
     }
 
     private static bool IsSuccess(HttpStatusCode status) => (int)status is >= 200 and < 300;
@@ -169,7 +171,8 @@ internal sealed class ApiClient : IDisposable
         }
         catch (JsonException)
         {
-            throw new CliFailureException($"{Target.Api} answered {path} with something that is not JSON: {Start(answer)}. Is that the Cavra API?");
+            throw new CliFailureException(
+                $"{Target.Api} returned a response for {path} that is not JSON: {Start(answer)}. Check that the URL points to a Cavra server.");
         }
     }
 
@@ -183,7 +186,8 @@ internal sealed class ApiClient : IDisposable
     {
         using var request = new HttpRequestMessage(method, Address(path)) { Content = body };
         if (header is var (name, value) && !request.Headers.TryAddWithoutValidation(name, value))
-            throw new CliFailureException($"this {name.Replace('-', ' ').ToLowerInvariant()} cannot be sent as a header.", ExitCodes.Usage);
+            throw new CliFailureException(
+                $"the {name.Replace('-', ' ').ToLowerInvariant()} contains characters that are not allowed in an HTTP header.", ExitCodes.Usage);
         try
         {
             using var response = await _http.SendAsync(request, cancellationToken);
@@ -191,15 +195,15 @@ internal sealed class ApiClient : IDisposable
         }
         catch (HttpRequestException e) when (e.HttpRequestError is HttpRequestError.ResponseEnded or HttpRequestError.Unknown)
         {
-            throw new NoVerdictException($"the connection to the API at {Target.Api} broke off: {e.Message}");
+            throw new NoVerdictException($"lost the connection to the server at {Target.Api}: {e.Message}");
         }
         catch (HttpRequestException e)
         {
-            throw new NoApiException($"cannot reach the API at {Target.Api}: {e.Message} Is `{ThisCommand.Name} up` running?");
+            throw new NoApiException($"cannot reach the server at {Target.Api}: {e.Message} Is `{ThisCommand.Name} up` running?");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new NoVerdictException($"{Target.Api} did not answer within {Timeout.TotalSeconds:0} s.");
+            throw new NoVerdictException($"{Target.Api} did not respond within {Timeout.TotalSeconds:0} s.");
         }
     }
 

@@ -42,17 +42,18 @@ internal static class ApiCommand
         var identity = new Option<string?>("--as")
         {
             Description =
-                "Development identity of dev.json: all_roles, viewer, operator, operator2, approver, approver2, operator_approver, admin, admin2, auditor, other_tenant.",
+                "Development identity from dev.json: all_roles, viewer, operator, operator2, approver, approver2, operator_approver, admin, admin2, "
+                    + "auditor or other_tenant",
             HelpName = "NAME",
         };
         var address = new Option<string?>("--api")
         {
-            Description = "Address of the API (else CAVRA_API, else the running `up`).",
+            Description = "Server URL (default: CAVRA_API, or the local instance started by `up`)",
             HelpName = "URL",
         };
         var token = new Option<string?>("--token")
         {
-            Description = "Bearer token (else CAVRA_TOKEN). Visible to others in the process list: prefer the variable.",
+            Description = "Bearer token (default: CAVRA_TOKEN). Prefer the variable, because other users can see arguments in the process list.",
             HelpName = "TOKEN",
         };
         command.Add(identity);
@@ -79,7 +80,7 @@ internal static class ApiCommand
     {
         var option = new Option<string>("--output", "-o")
         {
-            Description = "Form of the answer.",
+            Description = "Output format",
             DefaultValueFactory = _ => "table",
             HelpName = "json|table",
         };

@@ -17,20 +17,20 @@ internal sealed record ApiTarget(Uri Api, string Token)
         var running = FindDevFiles(context);
         api ??= context.Variable("CAVRA_API");
         var address = api ?? running.FirstOrDefault()?.Api ?? throw new NoApiException(
-            $"no API known. Start one with `{context.CommandName} up`, or say where it is: --api URL (CAVRA_API) and --token TOKEN (CAVRA_TOKEN).");
+            $"no server is configured. Start one with `{context.CommandName} up`, or set --api URL (CAVRA_API) and --token TOKEN (CAVRA_TOKEN).");
         if (!Uri.TryCreate(address.TrimEnd('/'), UriKind.Absolute, out var uri) || uri.Scheme is not ("http" or "https"))
-            throw new CliFailureException($"'{address}' is no http(s) address.", ExitCodes.Usage);
+            throw new CliFailureException($"'{address}' is not a valid HTTP or HTTPS URL.", ExitCodes.Usage);
         if (asName is null && (token ?? context.Variable("CAVRA_TOKEN")) is { } given)
             return new ApiTarget(uri, given);
         var dev = running.Find(d => Uri.TryCreate(d.Api.TrimEnd('/'), UriKind.Absolute, out var own) && own == uri)
             ?? throw new CliFailureException(
-                $"no token for {uri}: give --token or CAVRA_TOKEN (development tokens are only used with their own API).",
+                $"no token for {uri}. Set --token or CAVRA_TOKEN. Development tokens are sent only to the instance that issued them.",
                 ExitCodes.Usage
             );
         return dev.Tokens.TryGetValue(asName ?? defaultName, out var known)
             ? new ApiTarget(uri, known)
             : throw new CliFailureException(
-                $"no development identity '{asName ?? defaultName}'; there are: {string.Join(", ", dev.Tokens.Keys)}.",
+                $"unknown development identity '{asName ?? defaultName}'. Available identities: {string.Join(", ", dev.Tokens.Keys)}.",
                 ExitCodes.Usage
             );
     }

@@ -8,7 +8,7 @@ namespace Cavra.Actors.Cli.Connection;
 /// <param name="Word">What one of them is called: <c>host</c>.</param>
 internal sealed record NamedKind(string Root, string Word)
 {
-    internal Argument<string> Name() => new(Word.ToUpperInvariant()) { Description = $"The {Word}'s name." };
+    internal Argument<string> Name() => new(Word.ToUpperInvariant()) { Description = $"Name of the {Word}" };
 
     internal string Path(string name) => $"{Root}/{Uri.EscapeDataString(name)}";
 

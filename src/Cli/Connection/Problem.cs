@@ -47,25 +47,29 @@ internal static class Problem
         code switch
         {
             "unauthorized" =>
-                $"The token is missing, expired or of another installation: give --token or CAVRA_TOKEN, or start `{ThisCommand.Name} up` and use --as NAME.",
-            "forbidden" => "This needs another role: try --as operator, approver, admin or auditor (development), or another token.",
-            "ticket_busy" => $"The ticket has a live run: {ThisCommand.Name} run show {problem.Text("session_id")}",
-            "runbook_not_derivable" => $"Name the runbook: {ThisCommand.Name} run start RUNBOOK --ticket ... ({ThisCommand.Name} runbook list)",
-            "runbook_not_found" => $"{ThisCommand.Name} runbook list shows what there is.",
+                $"The token is missing, expired or from another instance. Set --token or CAVRA_TOKEN, or start `{ThisCommand.Name} up` and use --as "
+                    + "NAME.",
+            "forbidden" => "Use a token with the required role. In development, try --as operator, approver, admin or auditor.",
+            "ticket_busy" => $"To see the ticket's active run: {ThisCommand.Name} run show {problem.Text("session_id")}",
+            "runbook_not_derivable" => $"Specify a runbook: {ThisCommand.Name} run start RUNBOOK --ticket ... (see {ThisCommand.Name} runbook list)",
+            "runbook_not_found" => $"To see the available runbooks: {ThisCommand.Name} runbook list",
             "self_approval" when problem.Text("detail").Contains("answer", StringComparison.Ordinal) => null,
-            "self_approval" => "Someone other than the requester has to decide.",
+            "self_approval" => "Someone other than the requester must approve or reject this step.",
             "no_question" => $"To see the open question and the command that answers it, run: {ThisCommand.Name} run show ID",
-            "account_scope" or "account_budget_used" => $"{ThisCommand.Name} account show NAME prints its limits; an admin can change them.",
-            "person_required" => "Decide with your own token.",
-            "too_many_tokens" => $"{ThisCommand.Name} account show NAME lists them; {ThisCommand.Name} account token revoke NAME TOKEN ends one.",
+            "account_scope" or "account_budget_used" =>
+                $"To see the account's limits, which an admin can change: {ThisCommand.Name} account show NAME",
+            "person_required" => "Use your personal token instead of a service account token.",
+            "too_many_tokens" =>
+                $"List the tokens with {ThisCommand.Name} account show NAME, then revoke one with {ThisCommand.Name} account token revoke NAME "
+                    + "TOKEN.",
             "already_decided" => $"Decided by {problem.Text("decided_by")} at {problem.Time("decided_at")}.",
-            "approval_expired" => $"It expired; decide its successor {problem.Text("successor")}: {ThisCommand.Name} approvals",
-            "not_awaiting_approval" => $"{ThisCommand.Name} approvals lists what waits for a decision.",
-            "not_paused" => $"A directive answers a pause: {ThisCommand.Name} run show ID",
+            "approval_expired" => $"The approval expired and was replaced by {problem.Text("successor")}. To see it: {ThisCommand.Name} approvals",
+            "not_awaiting_approval" => $"To see pending approvals: {ThisCommand.Name} approvals",
+            "not_paused" => $"This action requires a paused run. To check the run's state: {ThisCommand.Name} run show ID",
             "rate_limited" or "unavailable" => "Try again in a few seconds.",
-            "digest_mismatch" => $"What would run has changed since you looked: {ThisCommand.Name} run show ID, then decide again.",
+            "digest_mismatch" => $"The step has changed since you reviewed it. Review it with {ThisCommand.Name} run show ID, then try again.",
             // Other codes say themselves what is not there.
-            "not_found" when status == HttpStatusCode.NotFound => "Check the id and the tenant of your token.",
+            "not_found" when status == HttpStatusCode.NotFound => "Check the ID, and that your token belongs to the right tenant.",
             _ => null,
         };
 

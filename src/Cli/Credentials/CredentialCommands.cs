@@ -14,7 +14,7 @@ internal static class CredentialCommands
     private static readonly string[] Environments = ["dev", "staging", "prod"];
 
     internal static Command Create(CliContext context) =>
-        new("credential", "Store, list and remove the credentials that steps may use, and list their leases.")
+        new("credential", "Manage credentials and list their leases")
         {
             Put(context),
             List(context),
@@ -23,7 +23,7 @@ internal static class CredentialCommands
             Rekey(context),
         };
 
-    private static Argument<string> Id() => new("ID") { Description = "The credential's id, as runbooks name it." };
+    private static Argument<string> Id() => new("ID") { Description = "Credential ID, as referenced in runbooks" };
 
     private static string Path(string id) => "/api/v1/credentials/" + Uri.EscapeDataString(id);
 
@@ -32,17 +32,17 @@ internal static class CredentialCommands
         var id = Id();
         var scope = new Option<string>("--scope")
         {
-            Description = "The environment that the value is for; others keep theirs.",
+            Description = "Environment to set the value for; other environments are unchanged",
             Required = true,
             HelpName = "dev|staging|prod",
         };
         scope.AcceptOnlyFromAmong(Environments);
-        var capability = new Option<string?>("--capability") { Description = "A capability that the worker must have.", HelpName = "NAME" };
+        var capability = new Option<string?>("--capability") { Description = "Capability a worker needs to use this credential", HelpName = "NAME" };
         var vault = new VaultSourceOptions();
         var command = new Command(
             "put",
-            "Store a credential; its value is read from standard input, unless Vault has it. A value of several lines, e.g. a key file, is "
-                + "stored byte for byte; one of a single line loses its line ending."
+            "Create or update a credential\nThe value is read from standard input unless it comes from Vault. Multiline values, such as key files, "
+                + "are saved unchanged. The trailing newline is removed from single-line values."
         )
         {
             id,
@@ -67,12 +67,12 @@ internal static class CredentialCommands
     }
 
     private static Command List(CliContext context) =>
-        new Command("list", "List the tenant's credentials; values are never shown.").Acting(context, "admin", async call =>
+        new Command("list", "List credentials (values are never shown)").Acting(context, "admin", async call =>
         {
             var page = await call.Api.GetAsync("/api/v1/credentials?limit=200", call.Stop);
             return call.Printer.Page(
                 page,
-                $"no credentials; store one with: {ThisCommand.Name} credential put ID --scope dev < FILE",
+                $"no credentials; add one with: {ThisCommand.Name} credential put ID --scope dev < FILE",
                 new Column("CREDENTIAL", "credential_id"),
                 new Column("SCOPE", "scope"),
                 new Column("MISSING", credential => Missing(page, credential)),
@@ -97,28 +97,29 @@ internal static class CredentialCommands
     private static Command Remove(CliContext context)
     {
         var id = Id();
-        var scope = new Option<string?>("--scope") { Description = "Only its value for this environment.", HelpName = "dev|staging|prod" };
+        var scope = new Option<string?>("--scope") { Description = "Remove only the value for this environment", HelpName = "dev|staging|prod" };
         scope.AcceptOnlyFromAmong(Environments);
-        var command = new Command("remove", "Remove a credential with its values for all environments, or one of them.") { id, scope };
+        var command = new Command("remove", "Remove a credential from one or all environments") { id, scope };
         return command.Acting(context, "admin", async call =>
         {
             var query = call.Value(scope) is { } one ? "?scope=" + one : "";
             var removed = await call.Api.DeleteAsync(Path(call.Value(id)) + query, call.Stop);
             if (query.Length > 0 || call.Printer.Json) Print(call, removed, "removed");
-            else call.Printer.Line($"{call.Value(id)} removed, for all environments");
+            else call.Printer.Line($"{call.Value(id)} removed from all environments");
             return ExitCodes.Ok;
         });
     }
 
     private static Command Rekey(CliContext context) =>
-        new Command("rekey", "Seal everything anew under the last key of the hosts' key file (docs/guides/credentials.md).").Acting(context, "admin", async call =>
+        new Command("rekey", "Re-encrypt all credentials with the newest key (see docs/guides/credentials.md)").Acting(context, "admin", async call =>
         {
             var done = await call.Api.PostAsync("/api/v1/admin/rekey", _ => { }, RunStart.NewKey(), call.Stop);
             var left = done.GetProperty("left").GetInt32();
             if (call.Printer.Json) call.Printer.Document(done);
-            else call.Printer.Line($"{done.Text("sealed")} values were sealed anew under the key {done.Text("key_id")}.");
-            if (left == 0) call.Printer.Remark("Only the last line of the key file is needed now, on every host.");
-            else throw new CliFailureException($"{left} values are not: this host's key file does not open them. Its log names them.");
+            else call.Printer.Line($"Re-encrypted {done.Text("sealed")} values with key {done.Text("key_id")}.");
+            if (left == 0) call.Printer.Remark("Each server now needs only the last line of the key file.");
+            else throw new CliFailureException(
+                $"{left} values could not be decrypted with this server's key file. See the server log for their IDs.");
             return ExitCodes.Ok;
         });
 
@@ -126,7 +127,8 @@ internal static class CredentialCommands
     {
         if (context.CanAsk)
             throw new CliFailureException(
-                $"the value is read from standard input, not from the terminal, where it would be seen: {ThisCommand.Name} credential put ID --scope S < FILE",
+                $"the value cannot be typed at a terminal, where it would be visible. Redirect it from a file: {ThisCommand.Name} credential put ID "
+                    + "--scope S < FILE",
                 ExitCodes.Usage
             );
         SecretBuffer value;
@@ -147,7 +149,7 @@ internal static class CredentialCommands
             return value;
         var problem =
             value.Length < ShortestSecret
-                ? $"the value must have at least {ShortestSecret} characters: a shorter one cannot be masked in output."
+                ? $"the value must be at least {ShortestSecret} characters long so that it can be masked in output."
                 : $"the value is larger than {SecretBuffer.LargestSecret} bytes.";
         value.Wipe();
         throw new CliFailureException(problem, ExitCodes.Usage);

@@ -9,9 +9,9 @@ internal static class LeaseList
 {
     internal static Command Create(CliContext context)
     {
-        var run = new Option<long?>("--run") { Description = "Only the leases of this run.", HelpName = "ID" };
-        var gaps = new Option<bool>("--gaps") { Description = "Only leases whose revocation is not confirmed, including those in use." };
-        var command = new Command("leases", "List credential leases, newest first: the latest 200, or all that match --run or --gaps.") { run, gaps };
+        var run = new Option<long?>("--run") { Description = "Filter by run", HelpName = "ID" };
+        var gaps = new Option<bool>("--gaps") { Description = "Show only leases whose revocation is unconfirmed, including those in use" };
+        var command = new Command("leases", "List the latest 200 credential leases, or all that match --run or --gaps") { run, gaps };
         return command.Acting(context, "operator", async call =>
         {
             var filter = (call.Value(run) is { } id ? $"&session_id={id}" : "") + (call.Value(gaps) ? "&gaps=true" : "");

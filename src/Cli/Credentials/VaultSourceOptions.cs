@@ -8,19 +8,19 @@ internal sealed class VaultSourceOptions
 {
     internal Option<string?> Kv { get; } = new("--vault-kv")
     {
-        Description = "The value is a field of a Vault KV secret, version 1 or 2: secret/app/db#password.",
+        Description = "Read the value from a Vault KV secret (version 1 or 2), such as secret/app/db#password",
         HelpName = "MOUNT/PATH#FIELD",
     };
 
     internal Option<string?> Database { get; } = new("--vault-database")
     {
-        Description = "User and password are made by Vault's database engine for each lease: database/app-rw.",
+        Description = "Generate a username and password per lease with Vault's database engine, such as database/app-rw",
         HelpName = "MOUNT/ROLE",
     };
 
     internal Option<string?> Mount { get; } = new("--vault-mount")
     {
-        Description = "Which part of the --vault-kv or --vault-database path is the mount: --vault-mount team/shop --vault-kv team/shop/db#password.",
+        Description = "Mount in the --vault-kv or --vault-database path, such as team/shop for team/shop/db#password",
         HelpName = "MOUNT",
     };
 
@@ -29,7 +29,7 @@ internal sealed class VaultSourceOptions
     {
         (null, null, null) => "",
         (null, null, _) => throw Usage("--vault-mount needs --vault-kv or --vault-database."),
-        (not null, not null, _) => throw Usage("--vault-kv and --vault-database exclude each other."),
+        (not null, not null, _) => throw Usage("--vault-kv and --vault-database cannot be used together."),
         // A role name has no slash, so everything before the last one is the mount.
         (null, { } role, var mount) => "&source=vault_database" + SplitPath(role, mount, role.LastIndexOf('/'), "--vault-database", "database/ROLE"),
         ({ } kv, null, var mount) => kv.Split('#', 2) is [var path, var field]

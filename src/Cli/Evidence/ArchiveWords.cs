@@ -6,8 +6,9 @@ namespace Cavra.Actors.Cli.Evidence;
 internal static class ArchiveWords
 {
     internal static string Summary(ArchiveManifest archive) =>
-        $"{archive.Runs.Length} runs of tenant {archive.TenantId}, requested from {Time(archive.Since)} to {Time(archive.Until)} UTC"
-        + $"{(archive.Environment is { } environment ? $" in {environment}" : "")}, made {Time(archive.CreatedAt)} UTC for {archive.CreatedBy}";
+        $"{archive.Runs.Length} runs for tenant {archive.TenantId}, requested from {Time(archive.Since)} to {Time(archive.Until)} "
+            + $"UTC{(archive.Environment is { } environment ? $" in {environment}" : "")}, created {Time(archive.CreatedAt)} UTC for "
+            + $"{archive.CreatedBy}";
 
     private static string Time(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
 }

@@ -12,16 +12,16 @@ internal static class EvidenceArchive
 {
     internal static Command Create(CliContext context)
     {
-        var since = PastTime.Option(context, "--since", "Runs requested from then on");
+        var since = PastTime.Option(context, "--since", "Include runs requested at or after this time");
         since.Required = true;
-        var until = PastTime.Option(context, "--until", "Runs requested before then; up to this moment without it");
+        var until = PastTime.Option(context, "--until", "Include runs requested before this time (default: now)");
         var environment = Environment();
         var output = new Option<FileInfo?>("--output", "-o")
         {
-            Description = "The file to write; must not exist yet. Without it, one here that is named after the time.",
+            Description = "Output file, which must not exist (default: a file in the current directory, named after the date range)",
             HelpName = "FILE",
         };
-        var command = new Command("archive", "Save the signed evidence of all runs of a time in one file, with a signed list of the runs that belong.")
+        var command = new Command("archive", "Export signed evidence for a date range, with a signed manifest")
         {
             since,
             until,
@@ -33,7 +33,7 @@ internal static class EvidenceArchive
             var range = Range(context, call.Value(since)!.Value, call.Value(until));
             var name = call.Value(output)?.ToString() ?? $"evidence-{Day(range.Since)}-{Day(range.Until)}.zip";
             var path = await NewFile.Save(call, name, Address(range, call.Value(environment)));
-            await context.Out.WriteLineAsync(SafeText.Block($"{path}\n{Content(path)}\ncheck it with: {ThisCommand.Name} evidence verify {path}"));
+            await context.Out.WriteLineAsync(SafeText.Block($"{path}\n{Content(path)}\nverify it with: {ThisCommand.Name} evidence verify {path}"));
             return ExitCodes.Ok;
         });
     }
@@ -52,13 +52,14 @@ internal static class EvidenceArchive
     /// <summary>The option that limits a command to an environment.</summary>
     internal static Option<string?> Environment()
     {
-        var option = new Option<string?>("--environment") { Description = "Only runs in this environment.", HelpName = "dev|staging|prod" };
+        var option = new Option<string?>("--environment") { Description = "Include only runs in this environment", HelpName = "dev|staging|prod" };
         option.AcceptOnlyFromAmong([.. Enum.GetValues<TargetEnvironment>().Select(WireNames<TargetEnvironment>.Name)]);
         return option;
     }
 
     private static string Content(string path) =>
-        ArchiveManifest.Of(path) is { } manifest ? ArchiveWords.Summary(manifest) : "The file has no list of its runs: it was made by an earlier release.";
+        ArchiveManifest.Of(path) is { } manifest ? ArchiveWords.Summary(manifest) :
+            "The archive has no manifest because an earlier release created it.";
 
     private static string Day(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
 

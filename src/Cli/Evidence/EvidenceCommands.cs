@@ -8,7 +8,7 @@ namespace Cavra.Actors.Cli.Evidence;
 /// <summary><c>cavra evidence ...</c></summary>
 internal static class EvidenceCommands
 {
-    internal static Command Create(CliContext context) => new("evidence", "Fetch what proves what a run did, and check it offline.")
+    internal static Command Create(CliContext context) => new("evidence", "Download and verify signed audit evidence")
     {
         Get(context),
         EvidenceArchive.Create(context),
@@ -21,15 +21,15 @@ internal static class EvidenceCommands
         var id = RunCommands.Id();
         var output = new Option<FileInfo>("--output", "-o")
         {
-            Description = "The file to write; must not exist yet.",
+            Description = "Output file, which must not exist",
             Required = true,
             HelpName = "FILE",
         };
-        var command = new Command("get", "Save a run's signed evidence as of now.") { id, output };
+        var command = new Command("get", "Download the signed evidence for a run") { id, output };
         return command.Saving(context, "auditor", async call =>
         {
             var path = await NewFile.Save(call, call.Value(output)!.ToString(), RunCommands.Path(call.Value(id), "/evidence"));
-            await context.Out.WriteLineAsync($"{path}\ncheck it with: {ThisCommand.Name} evidence verify {path}");
+            await context.Out.WriteLineAsync($"{path}\nverify it with: {ThisCommand.Name} evidence verify {path}");
             return ExitCodes.Ok;
         });
     }

@@ -17,9 +17,8 @@ internal static class EvidenceControl
     {
         var command = new Command(
             "control",
-            "Answer an auditor's question from an archive alone, with the exceptions and the proof. "
-                + "Exit codes: 0 yes, 1 there are exceptions or unread evidence, 2 wrong usage, "
-                + "3 the signing key is not trusted, 4 the archive is not intact or not whole.");
+            "Check an audit control against an evidence archive, offline\nExit codes: 0 passed, 1 exceptions or unreadable evidence, 2 usage error, "
+                + "3 untrusted signing key, 4 damaged or incomplete archive.");
         foreach (var make in Control.All) command.Add(Create(context, make));
         command.Add(HostLoginsControl.OfArchive(context));
         command.Add(VaultReadsControl.Create(context));
@@ -29,7 +28,7 @@ internal static class EvidenceControl
     private static Command Create(CliContext context, Func<string?, Control> make)
     {
         var shown = make(null);
-        var file = new Argument<string>("ARCHIVE") { Description = "A file of cavra evidence archive, or the bundle of one run." };
+        var file = new Argument<string>("ARCHIVE") { Description = "Archive from cavra evidence archive, or the evidence bundle of one run" };
         var environment = shown.IsOfRuns ? EvidenceArchive.Environment() : null;
         var (proof, output) = (Proof(), ApiCommand.CreateOutput());
         var trust = new EvidenceTrust(context);
@@ -46,7 +45,7 @@ internal static class EvidenceControl
         return command;
     }
 
-    internal static Option<bool> Proof() => new("--proof") { Description = "Also list what the answer is yes for, with the proof." };
+    internal static Option<bool> Proof() => new("--proof") { Description = "Also list the items that passed, with their evidence" };
 
     /// <summary>Prints what a control found in a file that was checked.</summary>
     internal static int Answer(Printer printer, Control control, CheckResult checkedFile, bool withProof)
@@ -54,7 +53,7 @@ internal static class EvidenceControl
         // What a changed file says counts for nothing.
         var counts = checkedFile.Verdict is Verdict.Intact or Verdict.Unlisted;
         if (counts && control.Environment is { } asked && checkedFile.Archive?.Environment is { } only && asked != only)
-            throw new CliFailureException($"the archive has only runs in {only}.", ExitCodes.Usage);
+            throw new CliFailureException($"the archive contains only {only} runs.", ExitCodes.Usage);
         if (counts) control.End(checkedFile);
         if (printer.Json) printer.Document(Document(control, checkedFile, counts));
         else Print(printer, control, checkedFile, counts, withProof);
@@ -74,13 +73,14 @@ internal static class EvidenceControl
         var wrong = control.Answers.Where(a => a.Result != ControlResult.Held).ToList();
         Table(printer, wrong);
         if (withProof) Table(printer, control.Answers.Except(wrong));
-        foreach (var limit in control.Limits) printer.Line("Not seen: " + limit);
+        foreach (var limit in control.Limits) printer.Line("Not covered: " + limit);
         foreach (var problem in control.Unread) printer.Line("Not read: " + problem);
         var unread = control.Unread.Count > 0 ? $", not read: {control.Unread.Count}" : "";
         var totals = $"{control.Things}: {control.Answers.Count}, exceptions: {wrong.Count}{unread}";
-        var runs = $"runs looked at: {control.Runs}{(control.Environment is { } environment ? $" in {environment}" : "")}";
+        var runs = $"runs checked: {control.Runs}{(control.Environment is { } environment ? $" in {environment}" : "")}";
         printer.Line($"{control.Question} {(control.Holds ? "YES" : "NO")} ({totals}; {runs})");
-        if (!withProof && control.Answers.Count > wrong.Count) printer.Remark("The proof for the others: --proof, or -o json.");
+        if (!withProof && control.Answers.Count > wrong.Count)
+            printer.Remark("To see the evidence for the items that passed, add --proof or -o json.");
     }
 
     private static void Table(Printer printer, IEnumerable<ControlAnswer> answers)

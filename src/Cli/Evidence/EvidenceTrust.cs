@@ -14,14 +14,14 @@ internal sealed class EvidenceTrust(CliContext context)
 
     private readonly Option<string[]> _keys = new("--key")
     {
-        Description = "Public keys (PEM) to trust, from GET /api/v1/keys of the installation; repeat for more. Else those of the data directory.",
+        Description = "Trusted public key in PEM format, from GET /api/v1/keys (repeatable; default: the keys in the data directory)",
         HelpName = "PEM",
     };
 
     private readonly Option<string[]> _anchors = new("--anchor")
     {
         Description =
-            "Append-only anchor file to compare with (anchors/anchor.log of the data directory), or an anchor.json that was kept; repeat for more.",
+            "Anchor file to compare against: anchors/anchor.log in the data directory, or a saved anchor.json (repeatable)",
         HelpName = "FILE",
     };
 
@@ -42,7 +42,7 @@ internal sealed class EvidenceTrust(CliContext context)
     private string Existing(string path)
     {
         var full = Path.GetFullPath(path, context.CurrentDirectory);
-        return File.Exists(full) ? full : throw new CliFailureException($"there is no file {full}.", ExitCodes.Usage);
+        return File.Exists(full) ? full : throw new CliFailureException($"file not found: {full}", ExitCodes.Usage);
     }
 
     private List<EvidencePublicKey> Keys(string[] files)
@@ -56,7 +56,8 @@ internal sealed class EvidenceTrust(CliContext context)
             // A host writes the first; an earlier release left the second.
             if (new[] { data.EvidencePublicKeys, data.EvidenceKey }.FirstOrDefault(File.Exists) is not { } own)
                 throw new CliFailureException(
-                    $"no key to trust: give --key PEM (from GET /api/v1/keys), or run where the installation's data directory is ({data.Root} has none).",
+                    $"no trusted key was found in {data.Root}. Pass --key PEM (from GET /api/v1/keys), or run this command where the instance's data "
+                        + "directory is.",
                     ExitCodes.Usage
                 );
             keys.AddRange(EvidencePublicKey.ReadAll(File.ReadAllText(own)));
@@ -64,7 +65,7 @@ internal sealed class EvidenceTrust(CliContext context)
         }
         catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
         {
-            throw new CliFailureException($"the key cannot be read: {e.Message}", ExitCodes.Usage);
+            throw new CliFailureException($"cannot read the key: {e.Message}", ExitCodes.Usage);
         }
     }
 }

@@ -9,11 +9,11 @@ internal static class EvidenceVerify
 {
     internal static Command Create(CliContext context)
     {
-        var file = new Argument<string>("FILE") { Description = "The bundle of a run, or an archive of several." };
+        var file = new Argument<string>("FILE") { Description = "Evidence bundle or archive" };
         var trust = new EvidenceTrust(context);
         var command = new Command(
             "verify",
-            "Check evidence offline. Exit codes: 0 intact, 1 tampered (says where), unreadable or not proven to be whole, 2 wrong usage, 3 the signing key is not trusted."
+            "Verify evidence offline\nExit codes: 0 intact, 1 tampered, unreadable or possibly incomplete, 2 usage error, 3 untrusted signing key."
         )
         {
             file,
@@ -39,8 +39,8 @@ internal static class EvidenceVerify
     internal static IEnumerable<string> Lines(CheckResult result)
     {
         if (result.Manifest is { } manifest)
-            yield return $"session {manifest.SessionId} of tenant {manifest.TenantId}, {manifest.State}{(manifest.Ended ? "" : " (still live)")}, "
-                + $"made {manifest.CreatedAt:yyyy-MM-dd HH:mm:ss} UTC for {manifest.CreatedBy}";
+            yield return $"run {manifest.SessionId} of tenant {manifest.TenantId}, {manifest.State}{(manifest.Ended ? "" : " (still active)")}, "
+                + $"created {manifest.CreatedAt:yyyy-MM-dd HH:mm:ss} UTC for {manifest.CreatedBy}";
         if (result.Archive is { } archive) yield return ArchiveWords.Summary(archive);
         foreach (var note in result.Notes) yield return note;
         foreach (var warning in result.Warnings) yield return "warning: " + warning;
@@ -52,8 +52,8 @@ internal static class EvidenceVerify
     {
         Verdict.Intact => $"intact, signed with key {result.KeyId}",
         Verdict.Tampered => "TAMPERED",
-        Verdict.Unlisted => "NOT PROVEN TO BE WHOLE: each bundle is intact, but a run may be missing. Get the archive again from this release",
-        Verdict.Unreadable => "UNREADABLE: no evidence bundle, or only a part of one; get it again",
+        Verdict.Unlisted => "POSSIBLY INCOMPLETE: each bundle is intact, but a run may be missing. Export the archive again with this release",
+        Verdict.Unreadable => "UNREADABLE: the file is truncated or is not an evidence bundle. Download it again",
         _ => "NOT TRUSTED: nothing further was checked",
     };
 }

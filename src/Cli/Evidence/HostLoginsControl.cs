@@ -11,16 +11,16 @@ namespace Cavra.Actors.Cli.Evidence;
 /// </summary>
 internal static class HostLoginsControl
 {
-    private const string Logs = "System logs that were collected: files, .gz too, or folders of them. Beside them count logs that runs of rb-host-logins read.";
+    private const string Logs = "System log files (plain or .gz) or directories, used in addition to logs collected by rb-host-logins runs";
 
     /// <summary>The control of an archive.</summary>
     internal static Command OfArchive(CliContext context)
     {
-        var file = new Argument<string>("ARCHIVE") { Description = "A file of cavra evidence archive." };
+        var file = new Argument<string>("ARCHIVE") { Description = "Archive from cavra evidence archive" };
         var trust = new EvidenceTrust(context);
         var (logs, zone, proof) = (Files(), Zone(), EvidenceControl.Proof());
         var output = ApiCommand.CreateOutput();
-        var command = new Command("host-logins", "Was every login on the hosts one of a run?") { file, logs, zone, proof, output };
+        var command = new Command("host-logins", "Did every host login come from a run?") { file, logs, zone, proof, output };
         foreach (var option in trust.Options) command.Add(option);
         if (!ManagedProgram.IsThis) return command.ByManagedProgram();
         command.SetAction(parsed =>
@@ -36,13 +36,13 @@ internal static class HostLoginsControl
     internal static Command OfHosts(CliContext context)
     {
         var (logs, zone, proof) = (Files(), Zone(), EvidenceControl.Proof());
-        var since = PastTime.Option(context, "--since", "Logins from then on");
+        var since = PastTime.Option(context, "--since", "Include logins at or after this time");
         since.DefaultValueFactory = _ => context.Time.GetUtcNow() - TimeSpan.FromDays(2);
-        var until = PastTime.Option(context, "--until", "Logins before then; up to this moment without it");
+        var until = PastTime.Option(context, "--until", "Include logins before this time (default: now)");
         var command = new Command(
             "audit",
-            "List the logins on hosts that no run explains: who, when, from where, for how long. "
-                + "Exit codes: 0 there are none, 1 there are some or a log could not be read, 2 wrong usage.") { logs, since, until, zone, proof };
+            "List host logins that did not come from a run\nExit codes: 0 none found, 1 logins found or a log is unreadable, 2 usage "
+                + "error.") { logs, since, until, zone, proof };
         if (!ManagedProgram.IsThis) return command.Acting(context).ByManagedProgram();
         return command.Acting(context, "auditor", async call =>
         {
@@ -66,7 +66,7 @@ internal static class HostLoginsControl
 
     private static Option<string> Zone() => new("--zone")
     {
-        Description = "Time zone of log lines that name none, such as Europe/Berlin.",
+        Description = "Time zone for log lines that have none, such as Europe/Berlin",
         HelpName = "ZONE",
         DefaultValueFactory = _ => "UTC",
     };
@@ -74,7 +74,7 @@ internal static class HostLoginsControl
     private static HostLogins Begin(CliContext context, string? zone, IReadOnlyList<string> logs)
     {
         if (!TimeZoneInfo.TryFindSystemTimeZoneById(zone ?? "UTC", out var known))
-            throw new CliFailureException($"'{zone}' is no time zone; write one such as Europe/Berlin.", ExitCodes.Usage);
+            throw new CliFailureException($"'{zone}' is not a valid time zone. Use a name such as Europe/Berlin.", ExitCodes.Usage);
         var now = context.Time.GetUtcNow();
         var control = new HostLogins(now + TimeSpan.FromDays(1), known) { ReadAt = now };
         LogFiles.Read(context, logs, control);
@@ -87,8 +87,8 @@ internal static class HostLoginsControl
         var first = check(new(control.Read) { OnlyOf = HostLogins.ReadingRunbook });
         if (first.Verdict is (Verdict.Intact or Verdict.Unlisted) && !control.HasLogs)
             throw new CliFailureException(
-                $"there is no log to compare with: no run of {HostLogins.ReadingRunbook} is in this time, and no file with log lines was named.\n"
-                    + $"Let hosts be read: {ThisCommand.Name} run start {HostLogins.ReadingRunbook} --ticket AUDIT-1",
+                $"no logs to check: {HostLogins.ReadingRunbook} did not run in this period, and no file with log lines was specified.\nTo collect "
+                    + $"logs from the hosts, run: {ThisCommand.Name} run start {HostLogins.ReadingRunbook} --ticket AUDIT-1",
                 ExitCodes.Usage);
         var result = first.Verdict is Verdict.Intact or Verdict.Unlisted ? check(new(control.Take)) : first;
         return EvidenceControl.Answer(printer, control, result, withProof);

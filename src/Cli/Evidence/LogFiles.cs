@@ -16,7 +16,7 @@ internal static class LogFiles
         foreach (var path in paths)
         {
             var full = Path.GetFullPath(path, context.CurrentDirectory);
-            if (!Path.Exists(full)) throw new CliFailureException($"there is no file or folder {full}.", ExitCodes.Usage);
+            if (!Path.Exists(full)) throw new CliFailureException($"file or directory not found: {full}", ExitCodes.Usage);
             ReadPath(full, 0, visited, control);
         }
     }

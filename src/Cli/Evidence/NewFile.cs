@@ -10,7 +10,7 @@ internal static class NewFile
     internal static async Task<string> Save(ApiCall call, string name, string from)
     {
         var path = Path.GetFullPath(name, call.Context.CurrentDirectory);
-        var taken = new CliFailureException($"{path} exists. Evidence is never overwritten; give another name.", ExitCodes.Usage);
+        var taken = new CliFailureException($"{path} exists. Evidence is never overwritten, so choose another file name.", ExitCodes.Usage);
         if (File.Exists(path)) throw taken;
         var part = path + ".part";
         try

@@ -10,15 +10,15 @@ internal static class VaultReadsControl
 {
     internal static Command Create(CliContext context)
     {
-        var file = new Argument<string>("ARCHIVE") { Description = "A file of cavra evidence archive." };
+        var file = new Argument<string>("ARCHIVE") { Description = "Archive from cavra evidence archive" };
         var logs = new Argument<string[]>("LOG")
         {
-            Description = "Files of Vault's audit device, plain or gzip, or folders of them.",
+            Description = "Vault audit log files (plain or gzip) or directories",
             Arity = ArgumentArity.OneOrMore,
         };
         var paths = new Option<string[]>("--path")
         {
-            Description = "Only reads whose Vault API path starts with this, such as secret/data/cavra/ or database/creds/. May be repeated.",
+            Description = "Filter by Vault API path prefix, such as secret/data/cavra/ or database/creds/ (repeatable)",
             HelpName = "PREFIX",
         };
         var (proof, output, trust) = (EvidenceControl.Proof(), ApiCommand.CreateOutput(), new EvidenceTrust(context));

@@ -16,38 +16,42 @@ internal static class HookAdd
         var name = HookCommands.Kind.Name();
         var file = new Option<string?>("--file", "-f")
         {
-            Description = "JSON with kind and rules (docs/guides/hooks.md); - for standard input.",
+            Description = "JSON file with the kind and rules, or - for standard input (see docs/guides/hooks.md)",
             HelpName = "FILE",
         };
         var kind = new Option<string?>("--kind")
         {
-            Description = "What delivers to it.",
+            Description = "Provider that sends the alerts",
             HelpName = "alertmanager|grafana|pagerduty|opsgenie|jira|servicenow|generic",
         };
         kind.AcceptOnlyFromAmong("alertmanager", "grafana", "pagerduty", "opsgenie", "jira", "servicenow", "generic");
         var when = new Option<string[]>("--when")
         {
-            Description = "Only alerts with this value. May be repeated.",
+            Description = "Match only alerts with this field value (repeatable)",
             HelpName = "/labels/severity=critical",
         };
-        var ticket = new Option<string?>("--ticket") { Description = "The runs' ticket.", HelpName = "INC-{{/labels/alertname}}" };
-        var runbook = new Option<string?>("--runbook") { Description = "What is run; derived from the ticket when not given.", HelpName = "RUNBOOK" };
+        var ticket = new Option<string?>("--ticket") { Description = "Ticket ID template for the runs", HelpName = "INC-{{/labels/alertname}}" };
+        var runbook = new Option<string?>("--runbook")
+        {
+            Description = "Runbook to start (default: the runbook that matches the ticket)",
+            HelpName = "RUNBOOK",
+        };
         var profile = new Option<string?>("--profile")
         {
-            Description = "The environment profile; derived from the runbook when not given.",
+            Description = "Environment profile (default: inferred from the runbook)",
             HelpName = "PROFILE",
         };
         var inputs = new Option<string[]>("--input", "-i")
         {
-            Description = "An input of the runbook. May be repeated.",
+            Description = "Runbook input (repeatable)",
             HelpName = "path={{/labels/mountpoint}}",
         };
-        var cancel = new Option<bool>("--cancel-on-resolved") { Description = "Cancel a run that still waits when its alert is resolved." };
+        var cancel = new Option<bool>("--cancel-on-resolved") { Description = "Cancel a waiting run when its alert is resolved" };
         var replace = new Option<bool>("--replace")
         {
-            Description = "Replace the hook if there is one with this name; it keeps its address and secret.",
+            Description = "Replace an existing webhook, keeping its URL and secret",
         };
-        var command = new Command("add", "Add a hook, and show its address and secret.")
+        var command = new Command("add", "Add a webhook and print its URL and secret")
         {
             name, file, kind, when, ticket, runbook, profile, inputs, cancel, replace,
         };
@@ -55,13 +59,13 @@ internal static class HookAdd
         {
             var hook = call.Value(file) is { } path ? await FromFile(context, path, call.Stop) : new JsonObject
             {
-                ["kind"] = call.Value(kind) ?? throw new CliFailureException("give --kind and --ticket, or --file.", ExitCodes.Usage),
+                ["kind"] = call.Value(kind) ?? throw new CliFailureException("specify --kind and --ticket, or --file.", ExitCodes.Usage),
                 ["rules"] = new JsonArray(new JsonObject
                 {
                     ["name"] = "default",
                     ["when"] = new JsonArray(
                         [.. Pairs("--when", call.Value(when)).Select(w => new JsonObject { ["pointer"] = w.Name, ["equals"] = w.Value })]),
-                    ["ticket"] = call.Value(ticket) ?? throw new CliFailureException("give --kind and --ticket, or --file.", ExitCodes.Usage),
+                    ["ticket"] = call.Value(ticket) ?? throw new CliFailureException("specify --kind and --ticket, or --file.", ExitCodes.Usage),
                     ["runbook"] = call.Value(runbook),
                     ["environment_profile"] = call.Value(profile),
                     ["inputs"] = new JsonObject(Pairs("--input", call.Value(inputs)).Select(i => KeyValuePair.Create(i.Name, (JsonNode?)i.Value))),
@@ -83,7 +87,7 @@ internal static class HookAdd
         try
         {
             if (JsonNode.Parse(await HookFile.Read(context, path, cancellationToken)) is not JsonObject hook)
-                throw new CliFailureException($"{path} holds no JSON object.", ExitCodes.Usage);
+                throw new CliFailureException($"{path} does not contain a JSON object.", ExitCodes.Usage);
             foreach (var member in Answered) hook.Remove(member);
             return hook;
         }
@@ -96,6 +100,6 @@ internal static class HookAdd
     private static IEnumerable<(string Name, string Value)> Pairs(string option, string[]? texts) => (texts ?? [])
         .Select(t => t.Split('=', 2) is [var name, var value]
             ? (name, value)
-            : throw new CliFailureException($"{option} {t} must look like NAME=VALUE.", ExitCodes.Usage))
+            : throw new CliFailureException($"{option} {t} must have the format NAME=VALUE.", ExitCodes.Usage))
         .DistinctBy(p => p.name, StringComparer.Ordinal);
 }

@@ -12,12 +12,12 @@ internal static class HookCommands
 
     private static readonly JsonElement NoAlert = JsonElement.Parse("""{"outcome": "no alert"}""");
 
-    internal static Command Create(CliContext context) => new("hook", "Let alerts of other systems start runs.")
+    internal static Command Create(CliContext context) => new("hook", "Manage webhooks that start runs from alerts")
     {
         HookAdd.Create(context),
         List(context),
-        Kind.Show(context, "Show a hook with its rules; -o json writes what hook add --file reads.", Print),
-        Kind.Remove(context, "admin", "Remove a hook with its deliveries; its runs go on."),
+        Kind.Show(context, "Show a webhook and its rules (-o json prints the format that hook add --file reads)", Print),
+        Kind.Remove(context, "admin", "Remove a webhook and its deliveries without stopping its runs"),
         Deliveries(context),
         HookWaiting.List(context),
         HookWaiting.Drop(context),
@@ -31,33 +31,33 @@ internal static class HookCommands
     /// <summary>An alert's outcome in a line.</summary>
     internal static string Outcome(JsonElement alert)
     {
-        var outcome = alert.Text("waits_until").Length > 0 ? "waits for its turn" : alert.Text("outcome").Replace('_', ' ');
+        var outcome = alert.Text("waits_until").Length > 0 ? "queued" : alert.Text("outcome").Replace('_', ' ');
         var detail = alert.Text("detail");
         return detail.Length == 0 ? outcome : $"{outcome}: {detail}";
     }
 
     private static Command List(CliContext context) => Kind.List(
         context,
-        "List the tenant's hooks.",
-        $"no hooks; add one with: {ThisCommand.Name} hook add NAME --kind alertmanager --ticket INC-{{{{/labels/alertname}}}} --runbook RUNBOOK",
+        "List webhooks",
+        $"no webhooks; add one with: {ThisCommand.Name} hook add NAME --kind alertmanager --ticket INC-{{{{/labels/alertname}}}} --runbook RUNBOOK",
         new Column("HOOK", "name"),
         new Column("KIND", "kind"),
         new Column("RULES", h => h.Items("rules").Count().ToString(CultureInfo.InvariantCulture)),
         new Column("PATH", "path"),
         new Column("WAITING", h => h.Number("waiting") > 0 ? h.Text("waiting") : ""),
-        new Column("CHANGED", h => h.Time("updated_at")),
+        new Column("UPDATED", h => h.Time("updated_at")),
         new Column("BY", "updated_by"));
 
     private static Command Deliveries(CliContext context)
     {
         var name = Kind.Name();
-        return new Command("deliveries", "List a hook's last deliveries and what they led to.") { name }.Acting(context, "viewer", async call =>
+        return new Command("deliveries", "List a webhook's recent deliveries and their outcomes") { name }.Acting(context, "viewer", async call =>
         {
             var page = await call.Api.GetAsync(Kind.Path(call.Value(name)) + "/deliveries?limit=50", call.Stop);
             var rows = page.Items("items").SelectMany(d => d.Items("alerts").DefaultIfEmpty(NoAlert).Select(a => (Delivery: d, Alert: a)));
             return call.Printer.Answer(page, () => call.Printer.Table(
                 rows.Select(r => new JsonObject { ["delivery"] = JsonObject.Create(r.Delivery), ["alert"] = JsonObject.Create(r.Alert) }.Element()),
-                "nothing was delivered yet",
+                "no deliveries yet",
                 new Column("AT", r => r.At("delivery").Time("received_at")),
                 new Column("ALERT", "alert.summary"),
                 new Column("RULE", "alert.rule"),
@@ -71,14 +71,14 @@ internal static class HookCommands
     {
         call.Printer.Facts(
             ("hook", hook.Text("name")), ("kind", hook.Text("kind")), ("address", Address(call, hook)),
-            ("limits", $"{hook.Text("starts_per_minute")} starts a minute, {hook.Text("live_runs")} live runs"),
+            ("limits", $"{hook.Text("starts_per_minute")} runs per minute, {hook.Text("live_runs")} active runs"),
             ("waiting", hook.Number("waiting") > 0 ? $"{hook.Text("waiting")} alerts; see: {ThisCommand.Name} hook waiting {hook.Text("name")}" : ""),
-            ("runs for", hook.Text("owner")), ("changed", $"{hook.Time("updated_at")} by {hook.Text("updated_by")}, version {hook.Text("version")}"));
+            ("owner", hook.Text("owner")), ("updated", $"{hook.Time("updated_at")} by {hook.Text("updated_by")}, version {hook.Text("version")}"));
         foreach (var rule in hook.Items("rules"))
         {
             var when = rule.Items("when").Select(Condition);
             call.Printer.Line($"rule {rule.Text("name")}: {(when.Any() ? string.Join(" and ", when) : "every alert")}");
-            call.Printer.Line($"  ticket {rule.Text("ticket")}, runbook {(rule.Text("runbook") is { Length: > 0 } id ? id : "by the ticket")}");
+            call.Printer.Line($"  ticket {rule.Text("ticket")}, runbook {(rule.Text("runbook") is { Length: > 0 } id ? id : "matched by ticket")}");
         }
     }
 

@@ -13,17 +13,17 @@ internal static class HookSecret
         var name = HookCommands.Kind.Name();
         var file = new Option<string?>("--from")
         {
-            Description = "File with the secret that the source made, as PagerDuty does; - for standard input. A new one is made when not given.",
+            Description = "File with a secret issued by the provider, such as PagerDuty, or - for standard input (default: generate a secret)",
             HelpName = "FILE",
         };
-        var command = new Command("secret", "Replace a hook's secret; the old one is refused from then on.") { name, file };
+        var command = new Command("secret", "Replace a webhook's secret and invalidate the old one") { name, file };
         return command.Acting(context, "admin", async call =>
         {
             var given = call.Value(file) is { } path ? Encoding.UTF8.GetString(await HookFile.Read(context, path, call.Stop)).Trim() : null;
             using var body = HookFile.Json(new JsonObject { ["secret"] = given });
             var saved = await call.Api.SendAsync(HttpMethod.Post, HookCommands.Kind.Path(call.Value(name)) + "/secret", body, call.Stop);
             if (call.Printer.Json) call.Printer.Document(saved);
-            else call.Printer.Line($"the secret of {saved.Text("hook.name")} was replaced");
+            else call.Printer.Line($"replaced the secret for {saved.Text("hook.name")}");
             Print(call, saved);
             return ExitCodes.Ok;
         });
@@ -34,6 +34,6 @@ internal static class HookSecret
     {
         if (call.Printer.Json || saved.Text("secret") is not { Length: > 0 } secret) return;
         call.Printer.Line($"secret       {secret}");
-        call.Printer.Remark("The secret is shown this once. Give it to the source; docs/guides/hooks.md says where.");
+        call.Printer.Remark("The secret will not be shown again. Add it to your alert provider as described in docs/guides/hooks.md.");
     }
 }

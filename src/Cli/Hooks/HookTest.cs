@@ -9,9 +9,9 @@ internal static class HookTest
 {
     internal static Command Create(CliContext context)
     {
-        var file = new Argument<string>("FILE") { Description = "A recorded delivery: the JSON that the source sends; - for standard input." };
-        var hook = new Option<string?>("--hook") { Description = "Which hook; the tenant's only one when not given.", HelpName = "NAME" };
-        var command = new Command("test", "Say what a recorded delivery would do; nothing is started.") { file, hook };
+        var file = new Argument<string>("FILE") { Description = "JSON payload from the provider, or - for standard input" };
+        var hook = new Option<string?>("--hook") { Description = "Webhook to test (optional if there is only one)", HelpName = "NAME" };
+        var command = new Command("test", "Test a payload against a webhook's rules without starting a run") { file, hook };
         return command.Acting(context, "viewer", async call =>
         {
             var bytes = await HookFile.Read(context, call.Value(file), call.Stop);
@@ -21,19 +21,19 @@ internal static class HookTest
             if (call.Printer.WroteJson(trial)) return ExitCodes.Ok;
             call.Printer.Table(
                 trial.Items("alerts"),
-                "the delivery is about no alert",
+                "the payload contains no alerts",
                 new Column("ALERT", "summary"),
                 new Column("RULE", "rule"),
                 new Column("TICKET", "ticket_id"),
                 new Column("RUNBOOK", "runbook_id"),
                 new Column("PROFILE", "environment_profile"),
                 new Column("INPUTS", a => Inputs(a.At("inputs"))),
-                new Column("WOULD BE", Outcome));
+                new Column("EXPECTED OUTCOME", Outcome));
             foreach (var alert in trial.Items("alerts"))
                 foreach (var rule in alert.Items("rules").Where(r => r.Text("detail").Length > 0))
-                    call.Printer.Line($"{alert.Text("summary")}: rule {rule.Text("rule")} does not fit: {rule.Text("detail")}");
+                    call.Printer.Line($"{alert.Text("summary")}: rule {rule.Text("rule")} does not match: {rule.Text("detail")}");
             if (trial.Number("count") > trial.Items("alerts").Count())
-                call.Printer.Remark($"{trial.Text("count")} alerts in all; these are the first.");
+                call.Printer.Remark($"The payload contains {trial.Text("count")} alerts. Only the first ones are shown.");
             return ExitCodes.Ok;
         });
     }
@@ -44,8 +44,8 @@ internal static class HookTest
         return hooks.Count switch
         {
             1 => hooks[0],
-            0 => throw new CliFailureException($"there is no hook; add one with: {ThisCommand.Name} hook add", ExitCodes.Failed),
-            _ => throw new CliFailureException($"say which: --hook {string.Join('|', hooks)}", ExitCodes.Usage),
+            0 => throw new CliFailureException($"no webhooks; add one with: {ThisCommand.Name} hook add", ExitCodes.Failed),
+            _ => throw new CliFailureException($"select a webhook: --hook {string.Join('|', hooks)}", ExitCodes.Usage),
         };
     }
 

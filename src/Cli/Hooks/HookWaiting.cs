@@ -10,21 +10,21 @@ internal static class HookWaiting
     internal static Command List(CliContext context)
     {
         var name = HookCommands.Kind.Name();
-        var command = new Command("waiting", "List the alerts that a hook's limits hold back, in the order in which they start.") { name };
+        var command = new Command("waiting", "List the alerts queued by a webhook's limits, in start order") { name };
         return command.Acting(context, "viewer", async call => call.Printer.Page(
             await WholeList.Read(call, Path(call.Value(name)) + "?limit=200"),
-            "no alert waits",
+            "no queued alerts",
             new Column("SINCE", a => a.Time("received_at")),
             new Column("ALERT", "summary"),
             new Column("RULE", "rule"),
             new Column("TICKET", "ticket_id"),
-            new Column("GIVEN UP AT", a => a.Time("waits_until"))));
+            new Column("EXPIRES", a => a.Time("waits_until"))));
     }
 
     internal static Command Drop(CliContext context)
     {
         var name = HookCommands.Kind.Name();
-        var command = new Command("drop", "Give up all alerts that a hook's limits hold back; nothing of them starts.") { name };
+        var command = new Command("drop", "Discard all alerts queued by a webhook's limits") { name };
         return command.Acting(context, "admin", async call =>
         {
             var dropped = await call.Api.DeleteAsync(Path(call.Value(name)), call.Stop);

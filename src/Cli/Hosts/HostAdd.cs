@@ -12,47 +12,47 @@ internal static class HostAdd
         var name = HostCommands.Kind.Name();
         var address = new Option<string?>("--address")
         {
-            Description = "Host name or IP address; the host's name when not given.",
+            Description = "Hostname or IP address (default: the name of the host)",
             HelpName = "ADDRESS",
         };
-        var port = new Option<int?>("--port") { Description = "TCP port of its SSH server; 22 when not given.", HelpName = "PORT" };
-        var user = new Option<string>("--user") { Description = "Account that logs in.", Required = true, HelpName = "USER" };
+        var port = new Option<int?>("--port") { Description = "SSH port (default: 22)", HelpName = "PORT" };
+        var user = new Option<string>("--user") { Description = "SSH user", Required = true, HelpName = "USER" };
         var key = new Option<string?>("--key")
         {
-            Description = "Id of the credential that holds the private key (cavra credential put).",
+            Description = "ID of the credential that holds the private key (see cavra credential put)",
             HelpName = "CREDENTIAL",
         };
         var certificate = new Option<bool>("--certificate")
         {
-            Description = "Log in by a certificate for some minutes and the approved script alone (cavra host ca), not by a stored key.",
+            Description = "Log in with a short-lived certificate restricted to the approved script, instead of a saved key (see cavra host ca)",
         };
         var from = new Option<string?>("--login-from")
         {
-            Description = "With --certificate: addresses from which logins reach the host.",
+            Description = "Allowed source addresses for --certificate logins",
             HelpName = "ADDRESS[/BITS],...",
         };
         var method = new Option<string?>("--become-method")
         {
-            Description = "How steps with `become` act as another account there; sudo when not given.",
+            Description = "Privilege escalation method for steps that use `become` (default: sudo)",
             HelpName = "sudo|doas",
         };
         method.AcceptOnlyFromAmong("sudo", "doas");
         var password = new Option<string?>("--become-credential")
         {
-            Description = "Id of the credential with the password that sudo asks the account for.",
+            Description = "ID of the credential that holds the sudo password",
             HelpName = "CREDENTIAL",
         };
         var hostKeys = new Option<string[]>("--host-key")
         {
-            Description = "Accepted host key, as in known_hosts. May be repeated; or see cavra host scan.",
+            Description = "Trusted host key in known_hosts format (repeatable; see also cavra host scan)",
             HelpName = "'TYPE BASE64'",
         };
-        var labels = new Option<string[]>("--label", "-l") { Description = "Label for selectors. May be repeated.", HelpName = "KEY=VALUE" };
-        var environment = HostCommands.Environment("The one environment whose runs may act on it.");
+        var labels = new Option<string[]>("--label", "-l") { Description = "Label to use in host selectors (repeatable)", HelpName = "KEY=VALUE" };
+        var environment = HostCommands.Environment("Environment the host belongs to");
         environment.Required = true;
-        var jump = new Option<string?>("--jump") { Description = "Host of the inventory to connect through.", HelpName = "HOST" };
-        var replace = new Option<bool>("--replace") { Description = "Replace the host if there is one with this name." };
-        var command = new Command("add", "Add a host.")
+        var jump = new Option<string?>("--jump") { Description = "Jump host from the inventory to connect through", HelpName = "HOST" };
+        var replace = new Option<bool>("--replace") { Description = "Replace an existing host with this name" };
+        var command = new Command("add", "Add a host")
         {
             name, address, port, user, key, certificate, from, method, password, hostKeys, labels, environment, jump, replace,
         };
@@ -60,7 +60,7 @@ internal static class HostAdd
         {
             var pairs = (call.Value(labels) ?? []).Select(l => l.Split('=', 2)).ToList();
             if (pairs.Find(p => p.Length < 2) is { } wrong)
-                throw new CliFailureException($"--label {wrong[0]} must look like role=web.", ExitCodes.Usage);
+                throw new CliFailureException($"--label {wrong[0]} must have the format KEY=VALUE, such as role=web.", ExitCodes.Usage);
             var stored = await Put(call, call.Value(name), json =>
             {
                 json.WriteString("address", call.Value(address) ?? call.Value(name));
@@ -85,7 +85,7 @@ internal static class HostAdd
             if (call.Printer.Json) call.Printer.Document(stored);
             else HostCommands.Print(call, stored);
             if (!stored.Items("host_keys").Any())
-                call.Printer.Remark($"No step connects before a host key is stored: {ThisCommand.Name} host scan {stored.Text("name")}");
+                call.Printer.Remark($"Steps cannot connect until you save a host key: {ThisCommand.Name} host scan {stored.Text("name")}");
             return ExitCodes.Ok;
         });
     }

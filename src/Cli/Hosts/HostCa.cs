@@ -13,10 +13,10 @@ internal static class HostCa
 
     internal static Command Create(CliContext context)
     {
-        var command = new Command("ca", "Show the SSH CA whose certificates let steps log in, and the lines for sshd. Makes it on first use.")
+        var command = new Command("ca", "Show the SSH certificate authority (CA) and the sshd settings to trust it\nThe CA is created on first use.")
         {
-            Change(context, "rotate", "Make a new SSH CA. The former one signs too, until it is retired."),
-            Change(context, "retire", "Remove the former SSH CA, once every host trusts the new one."),
+            Change(context, "rotate", "Create a new SSH CA; the previous CA keeps signing until you retire it"),
+            Change(context, "retire", "Remove the previous SSH CA after all hosts trust the new one"),
         };
         return command.Acting(context, "admin", async call =>
         {
@@ -49,9 +49,10 @@ internal static class HostCa
         call.Printer.Line("# and in /etc/ssh/sshd_config:");
         call.Printer.Line($"TrustedUserCAKeys {KeyFile}");
         call.Printer.Line($"AuthorizedPrincipalsFile {PrincipalsFolder}/%u");
-        call.Printer.Line($"# {PrincipalsFolder}/USER has one line, USER@HOST, as the inventory names them. Without AuthorizedPrincipalsFile");
-        call.Printer.Line("# a certificate for one host fits this account on all others too.");
+        call.Printer.Line(
+            $"# {PrincipalsFolder}/USER must contain one line, USER@HOST, using the names in the inventory. Without AuthorizedPrincipalsFile,");
+        call.Printer.Line("# a certificate for one host is also valid for this user on all other hosts.");
         if (answer.Items("keys").Count() > 1)
-            call.Printer.Remark($"The CA is being changed. When every host has both lines: {ThisCommand.Name} host ca retire");
+            call.Printer.Remark($"A CA rotation is in progress. When every host trusts both keys, run: {ThisCommand.Name} host ca retire");
     }
 }

@@ -12,16 +12,20 @@ internal static class HostCheck
     internal static Command Create(CliContext context)
     {
         var name = HostCommands.Kind.Name();
-        var runbook = new Option<string>("--for") { Description = "The runbook.", Required = true, HelpName = "RUNBOOK" };
+        var runbook = new Option<string>("--for") { Description = "Runbook to check", Required = true, HelpName = "RUNBOOK" };
         var input = new Option<string[]>("--input", "-i")
         {
-            Description = "An input, as for cavra run preview. May be repeated.",
+            Description = "Runbook input, as in cavra run preview (repeatable)",
             AllowMultipleArgumentsPerToken = true,
             HelpName = "NAME=VALUE",
         };
-        var key = new Option<string?>("--identity") { Description = "Private key to log in with; else those that ssh finds.", HelpName = "FILE" };
-        var configuration = new Option<string?>("--ssh-config") { Description = "Configuration for ssh in place of your own.", HelpName = "FILE" };
-        var command = new Command("check", "Show the sudoers lines that a runbook needs on a host, and which are missing.")
+        var key = new Option<string?>("--identity") { Description = "Private key to log in with (default: your SSH keys)", HelpName = "FILE" };
+        var configuration = new Option<string?>("--ssh-config")
+        {
+            Description = "SSH configuration file to use instead of your own",
+            HelpName = "FILE",
+        };
+        var command = new Command("check", "Show which sudoers rules a runbook needs on a host and which are missing")
         {
             name, runbook, input, key, configuration,
         };
@@ -81,8 +85,8 @@ internal static class HostCheck
     /// <summary>Why there is nothing to allow. A runbook's own choice of hosts is mostly not the one that somebody prepares.</summary>
     private static string Nothing(JsonElement plan, JsonElement host) =>
         plan.Items("steps").Any(s => s.Items("hosts").Any(h => JsonRead.Shown(h) == host.Text("name")))
-            ? $"no step acts as another account on {host.Text("name")}"
-            : $"no step acts on {host.Text("name")}; the input that chooses the hosts can name it: --input NAME={host.Text("name")}";
+            ? $"no step runs as another user on {host.Text("name")}"
+            : $"no step targets {host.Text("name")}. If an input selects the hosts, pass --input NAME={host.Text("name")}";
 
     private static void Print(ApiCall call, JsonElement host, IReadOnlyList<HostRight> rights, string problem)
     {
@@ -91,14 +95,15 @@ internal static class HostCheck
         call.Printer.Line($"# {name}, {file}");
         foreach (var right in rights)
         {
-            var state = right.IsAllowed switch { true => "allowed already", false => "MISSING", _ => "not checked" };
-            call.Printer.Line($"# step {right.Step}{(right.IsRollback ? ", its rollback" : "")}: {state}");
+            var state = right.IsAllowed switch { true => "already allowed", false => "MISSING", _ => "not checked" };
+            call.Printer.Line($"# step {right.Step}{(right.IsRollback ? " (rollback)" : "")}: {state}");
             var lines = right.Lines(host);
             foreach (var line in lines) call.Printer.Line(line);
-            if (lines.Count == 0) call.Printer.Line("# no line can allow exactly this; put the command into a script that root owns, and allow that");
+            if (lines.Count == 0)
+                call.Printer.Line("# no rule can allow exactly this command; move it to a script owned by root and allow that script");
         }
 
         if (problem.Length > 0)
-            call.Printer.Remark($"Nobody could log in to {name} from here, so nothing was checked, and paths may be missing: {problem}");
+            call.Printer.Remark($"Could not log in to {name} from this machine, so nothing was checked and command paths may be missing: {problem}");
     }
 }

@@ -10,12 +10,12 @@ internal static class HostCommands
 {
     internal static readonly NamedKind Kind = new("/api/v1/hosts", "host");
 
-    internal static Command Create(CliContext context) => new("host", "Keep the inventory of hosts that steps may act on over SSH.")
+    internal static Command Create(CliContext context) => new("host", "Manage the inventory of SSH hosts")
     {
         HostAdd.Create(context),
         List(context),
-        Kind.Show(context, "Show a host with the fingerprints of its keys, and what ran there last.", ShowWithHistory),
-        Kind.Remove(context, "admin", "Remove a host from the inventory."),
+        Kind.Show(context, "Show a host with its key fingerprints and recent steps", ShowWithHistory),
+        Kind.Remove(context, "admin", "Remove a host from the inventory"),
         HostScan.Create(context),
         HostCheck.Create(context),
         HostLoginsControl.OfHosts(context),
@@ -38,14 +38,14 @@ internal static class HostCommands
     {
         var labels = new Option<string[]>("--label", "-l")
         {
-            Description = "Only hosts that fit: role=web, site=fra|ams, role!=db. May be repeated.",
+            Description = "Filter by label, such as role=web, site=fra|ams or role!=db (repeatable)",
             HelpName = "KEY=VALUE",
         };
-        var environment = Environment("Only hosts of this environment.");
-        var source = new Option<string?>("--source") { Description = "Only hosts imported from this source.", HelpName = "NAME" };
-        var text = new Option<string?>("--text") { Description = "Only hosts with this text in their name or address.", HelpName = "TEXT" };
-        var missing = new Option<bool>("--missing") { Description = "Only hosts that their source no longer lists." };
-        var command = new Command("list", "List the tenant's hosts.") { labels, environment, source, text, missing };
+        var environment = Environment("Filter by environment");
+        var source = new Option<string?>("--source") { Description = "Filter by import source", HelpName = "NAME" };
+        var text = new Option<string?>("--text") { Description = "Filter by text in the name or address", HelpName = "TEXT" };
+        var missing = new Option<bool>("--missing") { Description = "Show only hosts that their import source no longer lists" };
+        var command = new Command("list", "List hosts") { labels, environment, source, text, missing };
         return command.Acting(context, "viewer", async call =>
         {
             var query = Query(
@@ -54,11 +54,11 @@ internal static class HostCommands
             var hosts = await WholeList.Read(call, "/api/v1/hosts" + query);
             return call.Printer.Page(
                 hosts,
-                $"no such hosts; add one with: {ThisCommand.Name} host add NAME --address A --user U --environment dev",
+                $"no hosts found; add one with: {ThisCommand.Name} host add NAME --address A --user U --environment dev",
                 new Column("HOST", "name"),
                 new Column("ENVIRONMENT", "environment"),
                 new Column("LOGIN", Login),
-                new Column("THROUGH", "jump_host"),
+                new Column("JUMP HOST", "jump_host"),
                 new Column("KEY", Key),
                 new Column("LABELS", Labels),
                 new Column("STATE", State));
@@ -70,9 +70,9 @@ internal static class HostCommands
     {
         call.Printer.Facts(
             ("host", host.Text("name")), ("environment", host.Text("environment")), ("login", Login(host)), ("through", host.Text("jump_host")),
-            ("key", Key(host)), ("become by", Become(host)),
+            ("key", Key(host)), ("escalation", Become(host)),
             ("labels", Labels(host)), ("source", host.Text("source")), ("state", State(host)),
-            ("changed", $"{host.Time("updated_at")} by {host.Text("updated_by")}, version {host.Text("version")}"));
+            ("updated", $"{host.Time("updated_at")} by {host.Text("updated_by")}, version {host.Text("version")}"));
         foreach (var (key, fingerprint) in host.Items("host_keys").Zip(host.Items("host_key_fingerprints")))
             call.Printer.Line($"host key     {JsonRead.Shown(key).Split(' ')[0]} {JsonRead.Shown(fingerprint)}");
     }
@@ -83,7 +83,7 @@ internal static class HostCommands
         var steps = await call.Api.GetAsync(Kind.Path(host.Text("name")) + "/history?limit=20", call.Stop);
         call.Printer.Table(
             steps.Items("items"),
-            "no step ran there in the last 30 days",
+            "no steps ran on this host in the last 30 days",
             new Column("AT", step => step.Time("at")),
             new Column("RUN", "session_id"),
             new Column("TICKET", "ticket_id"),

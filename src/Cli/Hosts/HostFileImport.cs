@@ -11,34 +11,34 @@ internal static class HostFileImport
 {
     internal static Command Create(CliContext context)
     {
-        var file = new Argument<string>("FILE") { Description = "An Ansible inventory, an ssh config, a CSV or JSON file; - for standard input." };
+        var file = new Argument<string>("FILE") { Description = "Ansible inventory, SSH config, CSV or JSON file, or - for standard input" };
         var format = new Option<string?>("--format")
         {
-            Description = "Its format; found by its content when not given.",
+            Description = "File format (default: detected from the content)",
             HelpName = "ansible|ssh-config|csv|json",
         };
         format.AcceptOnlyFromAmong("ansible", "ssh-config", "csv", "json");
         var source = new Option<string?>("--source")
         {
-            Description = "Name of the source, else the file with its folder. Hosts that it no longer lists are marked as missing.",
+            Description = "Name of the import source (default: the file and its directory). Hosts it no longer lists are marked as missing.",
             HelpName = "NAME",
         };
-        var environment = HostCommands.Environment("For hosts whose environment the file does not say.");
+        var environment = HostCommands.Environment("Environment for hosts that have none in the file");
         var map = new Option<string?>("--environment-map")
         {
-            Description = "What the file's own words for environments mean.",
+            Description = "Map environment names in the file to dev, staging or prod",
             HelpName = "test=staging,qa=staging",
         };
-        var user = new Option<string?>("--user") { Description = "For hosts whose user the file does not say.", HelpName = "USER" };
+        var user = new Option<string?>("--user") { Description = "SSH user for hosts that have none in the file", HelpName = "USER" };
         var key = new Option<string?>("--key")
         {
-            Description = "Credential with the private key, for hosts that have none yet.",
+            Description = "Private key credential for hosts that do not have one yet",
             HelpName = "CREDENTIAL",
         };
-        var adopt = new Option<bool>("--adopt") { Description = "Take over hosts of other sources and those added by hand." };
-        var allowMissing = new Option<bool>("--allow-missing") { Description = "Accept that more than half of the source's hosts are missing." };
-        var dryRun = new Option<bool>("--dry-run") { Description = "Only say what would change." };
-        var command = new Command("import", "Import hosts from a file: all of them, or none.")
+        var adopt = new Option<bool>("--adopt") { Description = "Take over hosts that were added manually or from another source" };
+        var allowMissing = new Option<bool>("--allow-missing") { Description = "Import even if more than half of the source's hosts are missing" };
+        var dryRun = new Option<bool>("--dry-run") { Description = "Show the changes without saving them" };
+        var command = new Command("import", "Import hosts from a file (all or nothing)")
         {
             file, format, source, environment, map, user, key, adopt, allowMissing, dryRun,
         };
@@ -65,7 +65,7 @@ internal static class HostFileImport
     // With its folder: inventories of several environments are often called the same.
     private static string SourceOf(CliContext context, string path)
     {
-        if (path == "-") throw new CliFailureException("standard input has no name: give --source NAME.", ExitCodes.Usage);
+        if (path == "-") throw new CliFailureException("--source NAME is required when reading from standard input.", ExitCodes.Usage);
         var full = Path.GetFullPath(path, context.CurrentDirectory);
         return Path.Combine(Path.GetFileName(Path.GetDirectoryName(full)) ?? "", Path.GetFileName(full));
     }
@@ -78,6 +78,6 @@ internal static class HostFileImport
         foreach (var warning in answer.Items("warnings")) call.Printer.Remark(JsonRead.Shown(warning));
         var (added, changed, missing) = (answer.Items("added").Count(), answer.Items("changed").Count(), answer.Items("missing").Count());
         var counts = $"{added} added, {changed} changed, {missing} missing, {answer.Text("unchanged")} unchanged (source {answer.Text("source")})";
-        call.Printer.Line(answer.IsTrue("dry_run") ? $"dry run, nothing was stored: {counts}" : counts);
+        call.Printer.Line(answer.IsTrue("dry_run") ? $"dry run, nothing was saved: {counts}" : counts);
     }
 }

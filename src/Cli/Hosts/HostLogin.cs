@@ -84,7 +84,7 @@ internal sealed class HostLogin(CliContext context, JsonElement host, IReadOnlyL
         }
         catch (OperationCanceledException) when (!context.Stop.IsCancellationRequested)
         {
-            return ("", $"no answer within {Longest.TotalSeconds:0} s");
+            return ("", $"no response within {Longest.TotalSeconds:0} s");
         }
         finally
         {

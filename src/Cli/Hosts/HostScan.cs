@@ -16,15 +16,16 @@ internal static class HostScan
     internal static Command Create(CliContext context)
     {
         var name = HostCommands.Kind.Name();
-        var yes = new Option<bool>("--yes", "-y") { Description = "Store the keys without a question." };
-        var command = new Command("scan", "Ask a host for its keys, show their fingerprints, and store them after a yes.") { name, yes };
+        var yes = new Option<bool>("--yes", "-y") { Description = "Save the keys without prompting" };
+        var command = new Command("scan", "Fetch a host's SSH keys, show their fingerprints and save them after confirmation") { name, yes };
         return command.Acting(context, "admin", async call =>
         {
             var host = await call.Api.GetAsync(HostCommands.Kind.Path(call.Value(name)), call.Stop);
             if (host.Text("jump_host") is { Length: > 0 } jump)
             {
                 throw new CliFailureException(
-                    $"{host.Text("name")} is behind {jump}. Run ssh-keyscan there, and give the keys to: {ThisCommand.Name} host add --replace --host-key");
+                    $"{host.Text("name")} is behind the jump host {jump}. Run ssh-keyscan on the jump host, then pass the keys to: "
+                        + $"{ThisCommand.Name} host add --replace --host-key");
             }
 
             var keys = await KeyScan.Run(context, host.Text("address"), (int)(host.Number("port") ?? 22));
@@ -34,7 +35,8 @@ internal static class HostScan
             var store = !isKnown && (call.Value(yes) || await Confirmed(context, call, host.Text("name"), stored.Count > 0));
             if (store) host = await Store(call, host, keys);
             if (call.Printer.Json) call.Printer.Document(Answer(host, keys, store));
-            else call.Printer.Line(store ? $"stored for {host.Text("name")}" : isKnown ? "these keys are stored already" : "nothing was stored");
+            else call.Printer.Line(store ?
+                $"saved the keys for {host.Text("name")}" : isKnown ? "these keys are already saved" : "nothing was saved");
             return store || isKnown ? ExitCodes.Ok : ExitCodes.Failed;
         });
     }
@@ -50,10 +52,10 @@ internal static class HostScan
     private static async Task<bool> Confirmed(CliContext context, ApiCall call, string name, bool differs)
     {
         if (!context.CanAsk || call.Printer.Json)
-            throw new CliFailureException("nothing was stored. Compare the fingerprints with the host's own, then give --yes.", ExitCodes.Usage);
-        if (differs) await context.Out.WriteLineAsync("The keys differ from the stored ones. Somebody may be answering in the host's place.");
-        await context.Out.WriteLineAsync("Compare them with the host's own. On it: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub");
-        await context.Out.WriteAsync($"Store these keys for {SafeText.Line(name)}? Type yes: ");
+            throw new CliFailureException("nothing was saved. Verify the fingerprints on the host, then rerun with --yes.", ExitCodes.Usage);
+        if (differs) await context.Out.WriteLineAsync("The keys differ from the saved keys. Another machine may be impersonating this host.");
+        await context.Out.WriteLineAsync("To verify the fingerprints, run this on the host: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub");
+        await context.Out.WriteAsync($"Save these keys for {SafeText.Line(name)}? Type yes: ");
         await context.Out.FlushAsync();
         return (await context.In.ReadLineAsync(context.Stop))?.Trim() == "yes";
     }

@@ -15,7 +15,7 @@ internal static class KeyScan
     {
         var folders = (context.Variable("PATH") ?? "").Split(':', StringSplitOptions.RemoveEmptyEntries);
         var program = folders.Select(p => Path.Combine(p, Program)).FirstOrDefault(File.Exists)
-            ?? throw new CliFailureException($"{Program} was not found. It is part of OpenSSH's client (Debian: openssh-client).");
+            ?? throw new CliFailureException($"{Program} was not found. Install the OpenSSH client (Debian: openssh-client).");
         string[] arguments = ["-T", "5", "-p", port.ToString(CultureInfo.InvariantCulture), address];
         var start = new ProcessStartInfo(program, arguments) { UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true };
         using var process = Process.Start(start)!;
@@ -27,11 +27,11 @@ internal static class KeyScan
             await process.WaitForExitAsync(limit.Token);
             var lines = (await output).Split('\n').Select(l => SshPublicKey.Parse(l.Trim(), out var key) is null ? key : "");
             var keys = lines.Where(k => k.Length > 0).Distinct(StringComparer.Ordinal).ToList();
-            return keys.Count > 0 ? keys : throw new CliFailureException($"{address} port {port} gave no host key. {LastError(await errors)}");
+            return keys.Count > 0 ? keys : throw new CliFailureException($"{address} port {port} returned no host key. {LastError(await errors)}");
         }
         catch (OperationCanceledException) when (!context.Stop.IsCancellationRequested)
         {
-            throw new CliFailureException($"{address} port {port} did not answer within {Longest.TotalSeconds:0} s.");
+            throw new CliFailureException($"{address} port {port} did not respond within {Longest.TotalSeconds:0} s.");
         }
         finally
         {
@@ -41,5 +41,6 @@ internal static class KeyScan
 
     // Lines that begin with # are its greeting.
     private static string LastError(string errors) =>
-        errors.Split('\n', StringSplitOptions.RemoveEmptyEntries).LastOrDefault(l => l[0] != '#') ?? "Does an SSH server listen there?";
+        errors.Split('\n', StringSplitOptions.RemoveEmptyEntries).LastOrDefault(l => l[0] != '#') ??
+            "Check that an SSH server is listening on that port.";
 }

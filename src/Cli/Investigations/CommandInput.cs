@@ -42,7 +42,8 @@ internal static partial class CommandInput
         var attached = text.EndsWith('\n') && !NeedsEscape().IsMatch(text)
             ? $"{target} <<'{Delimiter}'\n{text}{Delimiter}"
             : $"printf '%b' '{Escape(text)}' | {target}";
-        return attached.Length <= AdHocCommand.MaxText ? attached : throw Refuse($"with it the command is longer than {AdHocCommand.MaxText} characters");
+        return attached.Length <= AdHocCommand.MaxText ? attached : throw Refuse(
+            $"it would make the command longer than {AdHocCommand.MaxText} characters");
     }
 
     /// <summary>The error for input that cannot be delivered.</summary>

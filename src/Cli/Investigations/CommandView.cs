@@ -26,7 +26,7 @@ internal sealed class CommandView(ApiCall call, WatchedRun run) : WatchView
                 ShowOutput(step, payload.Text("chunk_type"), payload.Text("data"), payload.Text("host"));
                 break;
             case "approval.requested":
-                Remark($"waits for {payload.Text("quorum")}: {ThisCommand.Name} approve {run.Id}");
+                Remark($"waiting for approval ({payload.Text("quorum")}): {ThisCommand.Name} approve {run.Id}");
                 break;
             case "execution.step.hosts":
                 foreach (var failed in payload.Items("hosts").Where(h => h.Text("state") == "failed" && h.Text("reason") != "exit_code"))

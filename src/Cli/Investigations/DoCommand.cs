@@ -12,30 +12,46 @@ internal sealed class DoCommand
 {
     private readonly Argument<string[]> _command = new("COMMAND")
     {
-        Description = "What runs, behind --. One argument with blanks is read as a shell would: 'df -h | sort'.",
+        Description = "Command to run, after --. A single argument with spaces is run as a shell command, such as 'df -h | sort'.",
         Arity = ArgumentArity.ZeroOrMore,
     };
     private readonly Option<string?> _ticket = new("--ticket", "-t")
     {
-        Description = $"The ticket that is looked into (else {InvestigationApi.Variable}, else your only open investigation).",
+        Description = $"Ticket of the investigation (default: {InvestigationApi.Variable}, or your only open investigation)",
         HelpName = "ID",
     };
-    private readonly Option<long?> _run = new("--run") { Description = "Look at the hosts of this paused run, in place of an investigation.", HelpName = "ID" };
-    private readonly Option<string[]> _hosts = new("--hosts") { Description = "Hosts, or selectors such as role=web; repeat for more.", HelpName = "HOSTS" };
-    private readonly Option<string?> _become = new("--become") { Description = "The account that it becomes there, such as root.", HelpName = "USER" };
-    private readonly Option<string?> _timeout = new("--timeout") { Description = "Its time limit, such as 30s; 5m when not given.", HelpName = "TIME" };
-    private readonly Option<string?> _rollback = new("--rollback") { Description = "What undoes it: runs when it fails, and stands in the draft.", HelpName = "COMMAND" };
-    private readonly Option<string?> _noRollback = new("--no-rollback") { Description = "Why nothing undoes it.", HelpName = "TEXT" };
-    private readonly Option<string?> _reason = new("--reason", "-r") { Description = "Why; approvers see it.", HelpName = "TEXT" };
-    private readonly Option<string?> _use = new("--use") { Description = "A stored runbook, in place of a command.", HelpName = "RUNBOOK" };
-    private readonly Option<string[]> _input = new("--input", "-i") { Description = "An input of it, NAME=VALUE; repeat for more.", HelpName = "NAME=VALUE" };
-    private readonly Option<string?> _comment = new("--comment") { Description = "Say something, in place of a command.", HelpName = "TEXT" };
-    private readonly Option<bool> _noStdin = new("--no-stdin", "-n") { Description = "Do not read standard input or send it to the command." };
+    private readonly Option<long?> _run = new("--run")
+    {
+        Description = "Inspect the hosts of this paused run instead of using an investigation",
+        HelpName = "ID",
+    };
+    private readonly Option<string[]> _hosts = new("--hosts")
+    {
+        Description = "Host name or selector, such as role=web (repeatable)",
+        HelpName = "HOSTS",
+    };
+    private readonly Option<string?> _become = new("--become") { Description = "User to run the command as, such as root", HelpName = "USER" };
+    private readonly Option<string?> _timeout = new("--timeout") { Description = "Command timeout, such as 30s (default: 5m)", HelpName = "TIME" };
+    private readonly Option<string?> _rollback = new("--rollback")
+    {
+        Description = "Rollback command, which runs on failure and is included in the runbook draft",
+        HelpName = "COMMAND",
+    };
+    private readonly Option<string?> _noRollback = new("--no-rollback") { Description = "Reason why the command has no rollback", HelpName = "TEXT" };
+    private readonly Option<string?> _reason = new("--reason", "-r") { Description = "Reason, shown to approvers", HelpName = "TEXT" };
+    private readonly Option<string?> _use = new("--use") { Description = "Run a saved runbook instead of a command", HelpName = "RUNBOOK" };
+    private readonly Option<string[]> _input = new("--input", "-i")
+    {
+        Description = "Input for the --use runbook (repeatable)",
+        HelpName = "NAME=VALUE",
+    };
+    private readonly Option<string?> _comment = new("--comment") { Description = "Add a comment instead of running a command", HelpName = "TEXT" };
+    private readonly Option<bool> _noStdin = new("--no-stdin", "-n") { Description = "Do not read standard input or send it to the command" };
 
     internal static Command Create(CliContext context)
     {
         var own = new DoCommand();
-        var command = new Command("do", "Run a command in an investigation. It exits as the command does.")
+        var command = new Command("do", "Run a command in an investigation\nExits with the command's exit code.")
         {
             own._command, own._ticket, own._run, own._hosts, own._become, own._timeout, own._rollback, own._noRollback, own._reason, own._use,
             own._input, own._comment, own._noStdin,
@@ -44,7 +60,7 @@ internal sealed class DoCommand
         {
             var isCommand = result.GetValue(own._command) is { Length: > 0 };
             bool[] given = [isCommand, result.GetValue(own._use) is not null, result.GetValue(own._comment) is not null];
-            if (given.Count(g => g) != 1) result.AddError("Give a command behind --, or --use RUNBOOK, or --comment TEXT.");
+            if (given.Count(g => g) != 1) result.AddError("Specify exactly one of: a command after --, --use RUNBOOK or --comment TEXT.");
         });
         return command.Acting(context, "operator", own.Act);
     }
@@ -72,11 +88,11 @@ internal sealed class DoCommand
         var piped = stdin is null ? [] : await stdin.ReadAsync(call.Stop);
         if (piped is null)
         {
-            call.Printer.Remark("standard input is idle, so the command gets none; add --no-stdin to skip this wait");
+            call.Printer.Remark("no data arrived on standard input, so the command runs without it; add --no-stdin to skip this wait");
         }
         else if (piped.Length > 0)
         {
-            command = CommandInput.Attach(command ?? throw CommandInput.Refuse("the steps of a runbook do not read it"), piped);
+            command = CommandInput.Attach(command ?? throw CommandInput.Refuse("runbook steps do not read it"), piped);
             call.Printer.Remark($"sending {piped.Length} bytes of standard input as part of the command; everyone who sees the run can read them");
         }
 
@@ -132,7 +148,8 @@ internal sealed class DoCommand
         }
         catch (OperationCanceledException) when (call.Stop.IsCancellationRequested)
         {
-            call.Printer.Remark($"stopped watching; run {watched.Id} goes on. End it: {ThisCommand.Name} run cancel {watched.Id} --reason TEXT");
+            call.Printer.Remark(
+                $"stopped watching; run {watched.Id} is still active. To cancel it: {ThisCommand.Name} run cancel {watched.Id} --reason TEXT");
             return ExitCodes.GoesOn;
         }
 

@@ -20,18 +20,34 @@ internal static class InvestigateCommand
     {
         var ticket = new Argument<string?>("TICKET")
         {
-            Description = "The ticket; without it the open investigations are listed.",
+            Description = "Ticket ID (omit to list open investigations)",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var environment = new Option<string?>("--environment", "-e") { Description = "Where commands run.", HelpName = "dev|staging|prod" };
+        var environment = new Option<string?>("--environment", "-e")
+        {
+            Description = "Environment to run commands in",
+            HelpName = "dev|staging|prod",
+        };
         environment.AcceptOnlyFromAmong([.. Profiles.Keys]);
-        var profile = new Option<string?>("--profile", "-p") { Description = "The environment profile, in place of --environment.", HelpName = "PROFILE" };
+        var profile = new Option<string?>("--profile", "-p")
+        {
+            Description = "Environment profile to use instead of --environment",
+            HelpName = "PROFILE",
+        };
         profile.AcceptOnlyFromAmong("prod-critical", "prod-standard", "staging-standard", "dev-flex");
-        var reason = new Option<string?>("--reason", "-r") { Description = "What is wrong.", HelpName = "TEXT" };
-        var page = new Option<string?>("--with") { Description = "A page of Markdown to work with; nothing of it runs by itself.", HelpName = "FILE" };
-        var close = new Option<string?>("--close") { Description = "Close it, and say what came of it.", HelpName = "TEXT" };
-        var evidence = new Option<string?>("--evidence") { Description = "Save the evidence of all of its commands as one file.", HelpName = "FILE" };
-        var command = new Command("investigate", "Look into a ticket without a runbook: open an investigation, join it, see what was done, close it.")
+        var reason = new Option<string?>("--reason", "-r") { Description = "Description of the problem", HelpName = "TEXT" };
+        var page = new Option<string?>("--with")
+        {
+            Description = "Markdown runbook to attach for reference; its commands do not run automatically",
+            HelpName = "FILE",
+        };
+        var close = new Option<string?>("--close") { Description = "Close the investigation with this summary", HelpName = "TEXT" };
+        var evidence = new Option<string?>("--evidence")
+        {
+            Description = "Save the evidence for all commands in the investigation to a file",
+            HelpName = "FILE",
+        };
+        var command = new Command("investigate", "Open, join, view or close an investigation")
         {
             ticket, environment, profile, reason, page, close, evidence,
         };
@@ -39,7 +55,7 @@ internal static class InvestigateCommand
         {
             Option[] own = [environment, profile, reason, page, close, evidence];
             if (result.GetValue(ticket) is null && own.Any(o => result.GetResult(o) is not null))
-                result.AddError("Name the TICKET.");
+                result.AddError("Specify a TICKET.");
         });
         return command.Acting(context, "operator", async call =>
         {
@@ -53,7 +69,7 @@ internal static class InvestigateCommand
 
     private static async Task<int> List(ApiCall call) => call.Printer.Page(
         await WholeList.Read(call, InvestigationApi.Root + "?state=open&limit=200"),
-        "no investigation is open",
+        "no open investigations",
         new Column("TICKET", "ticket_id"),
         new Column("PROFILE", "environment_profile"),
         new Column("SINCE", i => i.Time("opened_at")),
@@ -81,13 +97,13 @@ internal static class InvestigateCommand
         {
             // Nobody works on it: what was done is still there to be seen.
             investigation = await Past(call, ticket) ?? throw new CliFailureException(
-                $"nobody looks into {ticket} yet; say where commands run: --environment dev, staging or prod", ExitCodes.Usage);
+                $"{ticket} has no investigation yet. To open one, add --environment dev, staging or prod", ExitCodes.Usage);
         }
 
         if (call.Printer.WroteJson(investigation)) return ExitCodes.Ok;
         await Timeline.Print(call, investigation);
         if (investigation.Text("closed_at").Length == 0)
-            call.Printer.Remark($"go on with: {call.Context.CommandName} do --hosts HOSTS -- COMMAND");
+            call.Printer.Remark($"to run a command: {call.Context.CommandName} do --hosts HOSTS -- COMMAND");
         return ExitCodes.Ok;
     }
 
@@ -101,6 +117,7 @@ internal static class InvestigateCommand
     {
         var open = await InvestigationApi.Newest(call, ticket, isOpen: true);
         var closed = await call.Api.PostAsync(InvestigationApi.Path(open, "/close"), json => json.WriteString("outcome", outcome), null, call.Stop);
-        return call.Printer.Answer(closed, $"{ticket} closed. Make a runbook of it: {call.Context.CommandName} runbook draft {ticket} --out FILE.md");
+        return call.Printer.Answer(closed,
+            $"{ticket} closed. To create a runbook from it: {call.Context.CommandName} runbook draft {ticket} --out FILE.md");
     }
 }

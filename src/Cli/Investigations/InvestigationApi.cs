@@ -20,7 +20,8 @@ internal static class InvestigationApi
         var page = await call.Api.GetAsync($"{Root}?limit=1&ticket_id={Uri.EscapeDataString(ticket)}{(isOpen ? "&state=open" : "")}", call.Stop);
         return page.Items("items").FirstOrDefault() is { ValueKind: JsonValueKind.Object } found ? found
             : throw new CliFailureException(
-                $"nobody {(isOpen ? "looks" : "looked")} into {ticket}; begin with: {ThisCommand.Name} investigate {ticket} --environment ENV --reason TEXT");
+                $"no {(isOpen ? "open " : "")}investigation found for {ticket}. To open one: {ThisCommand.Name} investigate {ticket} "
+                    + "--environment ENV --reason TEXT");
     }
 
     /// <summary>The open investigation that is meant: of the ticket that was named, or the only one in which this person takes part.</summary>
@@ -34,10 +35,11 @@ internal static class InvestigationApi
         return mine switch
         {
             [var only] => only,
-            [] => throw new CliFailureException($"you take part in no investigation; begin one, or join: {ThisCommand.Name} investigate TICKET", ExitCodes.Usage),
+            [] => throw new CliFailureException(
+                $"you are not part of an open investigation. To open or join one: {ThisCommand.Name} investigate TICKET", ExitCodes.Usage),
             _ => throw new CliFailureException(
-                $"you take part in several investigations; say which: --ticket {string.Join(" or ", mine.Select(i => i.Text("ticket_id")))}, "
-                    + $"or {Variable} for the whole terminal", ExitCodes.Usage),
+                $"you are part of several investigations. Select one with --ticket {string.Join(" or ", mine.Select(i => i.Text("ticket_id")))}, or "
+                    + $"set {Variable}.", ExitCodes.Usage),
         };
     }
 }

@@ -10,7 +10,7 @@ internal static class InvestigationEvidence
         var investigation = await InvestigationApi.Newest(call, ticket);
         var path = Path.GetFullPath(file, call.Context.CurrentDirectory);
         await call.Api.CopyAsync(InvestigationApi.Path(investigation, "/evidence"), () => File.Create(path), call.Stop);
-        call.Printer.Line($"{file} has the evidence of {ticket}; check it with: {call.Context.CommandName} evidence verify {file}");
+        call.Printer.Line($"saved the evidence for {ticket} to {file}; verify it with: {call.Context.CommandName} evidence verify {file}");
         return ExitCodes.Ok;
     }
 }

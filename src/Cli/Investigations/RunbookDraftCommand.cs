@@ -8,9 +8,13 @@ internal static class RunbookDraftCommand
 {
     internal static Command Create(CliContext context)
     {
-        var ticket = new Argument<string>("TICKET") { Description = "The ticket that was looked into." };
-        var file = new Option<string?>("--out") { Description = "The file to write, which must not exist; else it is printed.", HelpName = "FILE.md" };
-        var command = new Command("draft", "Make a page of an investigation: what worked, what people said, and gaps for what differs next time.") { ticket, file };
+        var ticket = new Argument<string>("TICKET") { Description = "Ticket of the investigation" };
+        var file = new Option<string?>("--out")
+        {
+            Description = "Output file, which must not exist (default: standard output)",
+            HelpName = "FILE.md",
+        };
+        var command = new Command("draft", "Draft a Markdown runbook from an investigation's successful commands and comments") { ticket, file };
         return command.Acting(context, "operator", async call =>
         {
             var investigation = await InvestigationApi.Newest(call, call.Value(ticket));
@@ -24,7 +28,9 @@ internal static class RunbookDraftCommand
             // What somebody has completed is not written over.
             await using (var to = new FileStream(Path.GetFullPath(name, call.Context.CurrentDirectory), FileMode.CreateNew))
                 await to.WriteAsync(page, call.Stop);
-            call.Printer.Line($"{name}: see what is open with `{call.Context.CommandName} runbook check {name}`, then `{call.Context.CommandName} runbook apply {name}`");
+            call.Printer.Line(
+                $"{name}: review the open points with `{call.Context.CommandName} runbook check {name}`, then save it with "
+                    + $"`{call.Context.CommandName} runbook apply {name}`");
             return ExitCodes.Ok;
         });
     }

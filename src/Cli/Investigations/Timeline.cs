@@ -39,7 +39,7 @@ internal static class Timeline
         var state = run.Text("state") switch
         {
             "completed" => "ok",
-            var other => other + (step.Text("exit_code") is { Length: > 0 } code ? $", exit code {code}" : ""),
+            var other => StateNames.FormatRun(other) + (step.Text("exit_code") is { Length: > 0 } code ? $", exit code {code}" : ""),
         };
         call.Printer.Line($"{Clock(run)}  {(hosts.Length > 0 ? hosts + "  " : "")}{run.Text(isCommand ? "title" : "runbook_id")}  "
             + $"{state}  ({run.Text("requested_by")}, run {run.Text("session_id")})");

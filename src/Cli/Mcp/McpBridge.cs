@@ -74,8 +74,8 @@ internal sealed class McpBridge : IDisposable
         JsonNode? id = null;
         try
         {
-            if (line.Length > LongestMessage) throw new JsonException($"a message may have at most {LongestMessage} characters");
-            var message = JsonNode.Parse(line) as JsonObject ?? throw new JsonException("a message is a JSON object");
+            if (line.Length > LongestMessage) throw new JsonException($"a message must not exceed {LongestMessage} characters");
+            var message = JsonNode.Parse(line) as JsonObject ?? throw new JsonException("a message must be a JSON object");
             id = message["id"];
             await Send(line, id, cancellationToken);
         }
@@ -86,7 +86,7 @@ internal sealed class McpBridge : IDisposable
         catch (Exception e)
             when (e is HttpRequestException or IOException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
-            await Refuse(id, InternalError, $"cannot reach the API at {_address}: {e.Message}", cancellationToken);
+            await Refuse(id, InternalError, $"cannot reach the server at {_address}: {e.Message}", cancellationToken);
         }
     }
 

@@ -7,7 +7,7 @@ namespace Cavra.Actors.Cli.Mcp;
 internal static class McpCommand
 {
     internal static Command Create(CliContext context) =>
-        new Command("mcp", "Serve an AI agent over standard input and output (Model Context Protocol).")
+        new Command("mcp", "Run an MCP server for AI agents over stdio")
             .Saving(context, "operator", async call =>
             {
                 using var bridge = new McpBridge(call.Api.Target, context);

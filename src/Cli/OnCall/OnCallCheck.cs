@@ -10,13 +10,13 @@ internal static class OnCallCheck
 {
     internal static Command Create(CliContext context)
     {
-        var file = new Argument<string>("FILE") { Description = "The on-call file." };
+        var file = new Argument<string>("FILE") { Description = "On-call schedule file" };
         var tenants = new Option<string[]>("--tenant")
         {
-            Description = "A tenant that exists; repeat for several. Schedules of any other tenant are errors.",
+            Description = "Name of an existing tenant (repeatable). Schedules for any other tenant are reported as errors.",
             HelpName = "NAME",
         };
-        var command = new Command("check", "Validate an on-call file offline. Exit codes: 0 valid, 1 invalid, 2 wrong usage.") { file, tenants };
+        var command = new Command("check", "Validate an on-call file offline\nExit codes: 0 valid, 1 invalid, 2 usage error.") { file, tenants };
         if (!ManagedProgram.IsThis) return command.ByManagedProgram();
         command.SetAction(parsed => Check(context, parsed.GetValue(file)!, parsed.GetValue(tenants) ?? []));
         return command;
@@ -25,7 +25,7 @@ internal static class OnCallCheck
     private static int Check(CliContext context, string path, string[] tenants)
     {
         var full = Path.GetFullPath(path, context.CurrentDirectory);
-        if (!File.Exists(full)) throw new CliFailureException($"there is no file {full}.", ExitCodes.Usage);
+        if (!File.Exists(full)) throw new CliFailureException($"file not found: {full}", ExitCodes.Usage);
         var file = OnCallFile.Load(full);
         var unknown = file.Schedules.Where(s => tenants.Length > 0 && !tenants.Contains(s.Tenant, StringComparer.Ordinal))
             .Select(s => $"schedule \"{s.Name}\": tenant \"{s.Tenant}\" does not exist. Write exactly one of: {string.Join(", ", tenants)}.");

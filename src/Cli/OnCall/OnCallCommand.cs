@@ -8,7 +8,7 @@ namespace Cavra.Actors.Cli.OnCall;
 internal static class OnCallCommand
 {
     internal static Command Create(CliContext context) =>
-        new Command("on-call", "Who is on call now, by the schedules that quorums name.")
+        new Command("on-call", "Show who is on call")
         {
             OnCallCheck.Create(context),
         }.Acting(context, "viewer", async call =>
@@ -17,11 +17,11 @@ internal static class OnCallCommand
             if (call.Printer.WroteJson(page)) return ExitCodes.Ok;
             call.Printer.Table(
                 page.Items("items"),
-                "no schedules: CAVRA_ON_CALL__SCHEDULES names their file",
+                "no on-call schedules; set CAVRA_ON_CALL__SCHEDULES on the server to the path of a schedule file",
                 new Column("SCHEDULE", "schedule"),
                 new Column("ON CALL", item => item.Text("people") is { Length: > 0 } people ? people : "nobody"),
                 new Column("UNTIL", item => item.Time("until")),
-                new Column("READ", item => item.Time("read_at")),
+                new Column("LAST SYNC", item => item.Time("read_at")),
                 new Column("PROBLEM", "problem"));
             return ExitCodes.Ok;
         });

@@ -9,7 +9,7 @@ namespace Cavra.Actors.Cli.Policy;
 /// <summary><c>cavra policy ...</c> (docs/reference/policy.md): tries a policy before it counts, and changes it with another admin.</summary>
 internal static class PolicyCommands
 {
-    internal static Command Create(CliContext context) => new("policy", "Try a policy before it counts, and change it.")
+    internal static Command Create(CliContext context) => new("policy", "Validate, test and update policies")
     {
         Check(context),
         Test(context),
@@ -21,15 +21,15 @@ internal static class PolicyCommands
 
     private static Command Check(CliContext context)
     {
-        var file = new Argument<string>("FILE") { Description = "The policy data." };
-        var command = new Command("check", "Say what is wrong with a policy file, with line and column.") { file };
+        var file = new Argument<string>("FILE") { Description = "Policy file" };
+        var command = new Command("check", "Validate a policy file") { file };
         if (!ManagedProgram.IsThis) return command.ByManagedProgram();
         command.SetAction(async (parsed, stop) =>
         {
             var data = await Load(context, parsed.GetValue(file)!, stop);
-            await context.Out.WriteLineAsync($"{parsed.GetValue(file)} can be used (revision {data.Revision[..12]}).");
+            await context.Out.WriteLineAsync($"{parsed.GetValue(file)} is valid (revision {data.Revision[..12]}).");
             foreach (var doubt in PolicyDoubts.Contradictions(data))
-                await context.Out.WriteLineAsync(SafeText.Line($"mind: {parsed.GetValue(file)}:{doubt.Line}: {doubt.Message}"));
+                await context.Out.WriteLineAsync(SafeText.Line($"warning: {parsed.GetValue(file)}:{doubt.Line}: {doubt.Message}"));
             return ExitCodes.Ok;
         });
         return command;
@@ -37,9 +37,9 @@ internal static class PolicyCommands
 
     private static Command Test(CliContext context)
     {
-        var cases = new Argument<string>("CASES") { Description = "A table of cases, such as policies/cases.yaml." };
-        var file = new Option<string?>("--data") { Description = "The policy data to judge by; those of this release without it.", HelpName = "FILE" };
-        var command = new Command("test", "Judge a table of cases by a policy file. Exit codes: 0 all as expected, 1 some are not, 2 wrong usage.")
+        var cases = new Argument<string>("CASES") { Description = "Test case file, such as policies/cases.yaml" };
+        var file = new Option<string?>("--data") { Description = "Policy file to test (default: the built-in policy)", HelpName = "FILE" };
+        var command = new Command("test", "Run test cases against a policy\nExit codes: 0 all passed, 1 some failed, 2 usage error.")
         {
             cases,
             file,
@@ -54,7 +54,7 @@ internal static class PolicyCommands
             var wrong = 0;
             foreach (var row in rows)
                 wrong += Judge(context, path, row, data);
-            await context.Out.WriteLineAsync($"{rows.Length - wrong} as expected, {wrong} not");
+            await context.Out.WriteLineAsync($"{rows.Length - wrong} passed, {wrong} failed");
             return wrong == 0 ? ExitCodes.Ok : ExitCodes.Failed;
         });
         return command;

@@ -10,16 +10,16 @@ internal static class PolicyProposals
 {
     private const string Root = "/api/v1/policy/proposals";
 
-    internal static Command Show(CliContext context) => new Command("show", "Show the policy in force.").Acting(context, "admin", async call =>
+    internal static Command Show(CliContext context) => new Command("show", "Show the active policy").Acting(context, "admin", async call =>
     {
         var policy = await call.Api.GetAsync("/api/v1/policy", call.Stop);
         if (call.Printer.WroteJson(policy)) return ExitCodes.Ok;
         call.Printer.Remark(policy.Text("kept") switch
         {
-            "file" => $"kept in the file {policy.Text("file")}",
+            "file" => $"loaded from {policy.Text("file")}",
             "accepted" => $"proposed by {policy.Text("proposal.proposed_by")}, accepted by {policy.Text("proposal.decided_by")}: "
                 + policy.Text("proposal.reason"),
-            _ => "the policy of this release",
+            _ => "the default policy",
         });
         if (policy.Text("problem") is { Length: > 0 } problem) call.Printer.Remark(problem);
         Print(call.Printer, policy.Text("data"));
@@ -28,9 +28,9 @@ internal static class PolicyProposals
 
     internal static Command Propose(CliContext context)
     {
-        var file = new Argument<string>("FILE") { Description = "The policy data." };
-        var reason = new Option<string>("--reason", "-r") { Description = "Why it is needed.", HelpName = "TEXT", Required = true };
-        var command = new Command("propose", "Propose a policy; it is in force when another admin accepts it.") { file, reason };
+        var file = new Argument<string>("FILE") { Description = "Policy file" };
+        var reason = new Option<string>("--reason", "-r") { Description = "Reason for the change", HelpName = "TEXT", Required = true };
+        var command = new Command("propose", "Propose a policy, which takes effect when another admin accepts it") { file, reason };
         return command.Acting(context, "admin", async call =>
         {
             var text = await PolicyCommands.Text(context, call.Value(file)!, call.Stop);
@@ -41,29 +41,29 @@ internal static class PolicyProposals
             }, null, call.Stop);
             return call.Printer.Answer(proposal, () =>
             {
-                call.Printer.Line($"{proposal.Text("proposal_id")} waits for another admin");
-                call.Printer.Remark($"they accept it with: {ThisCommand.Name} policy proposal accept {proposal.Text("proposal_id")}");
+                call.Printer.Line($"{proposal.Text("proposal_id")} is waiting for another admin to accept it");
+                call.Printer.Remark($"to accept it, another admin runs: {ThisCommand.Name} policy proposal accept {proposal.Text("proposal_id")}");
             });
         });
     }
 
-    internal static Command Proposals(CliContext context) => new("proposal", "Decide about policies that other admins propose.")
+    internal static Command Proposals(CliContext context) => new("proposal", "Review policy proposals")
     {
         List(context),
         Difference(context),
-        Decide(context, "accept", "Bring a proposed policy into force on every host."),
-        Decide(context, "decline", "Put a proposed policy aside; also your own."),
+        Decide(context, "accept", "Accept a proposal and activate its policy on all servers"),
+        Decide(context, "decline", "Decline a proposal, or withdraw your own"),
     };
 
     private static Command List(CliContext context)
     {
-        var all = new Option<bool>("--all", "-a") { Description = "Also those that were decided." };
-        return new Command("list", "List proposed policies.") { all }.Acting(context, "admin", async call =>
+        var all = new Option<bool>("--all", "-a") { Description = "Include accepted and declined proposals" };
+        return new Command("list", "List policy proposals") { all }.Acting(context, "admin", async call =>
         {
             var page = await call.Api.GetAsync($"{Root}?limit=200{(call.Value(all) ? "" : "&state=open")}", call.Stop);
             return call.Printer.Page(
                 page,
-                "no policy waits for a decision",
+                "no pending policy proposals",
                 new Column("PROPOSAL", "proposal_id"),
                 new Column("STATE", "state"),
                 new Column("BY", "proposed_by"),
@@ -76,8 +76,8 @@ internal static class PolicyProposals
     private static Command Difference(CliContext context)
     {
         var id = Id();
-        var text = new Option<bool>("--text") { Description = "The whole text in place of what differs." };
-        return new Command("show", "Show what a proposed policy would change.") { id, text }.Acting(context, "admin", async call =>
+        var text = new Option<bool>("--text") { Description = "Show the full policy instead of a diff" };
+        return new Command("show", "Show the changes in a policy proposal") { id, text }.Acting(context, "admin", async call =>
         {
             var proposal = await call.Api.GetAsync(Path(call.Value(id)), call.Stop);
             if (call.Printer.WroteJson(proposal)) return ExitCodes.Ok;
@@ -90,7 +90,7 @@ internal static class PolicyProposals
     private static Command Decide(CliContext context, string verb, string description)
     {
         var id = Id();
-        var notes = new Option<string?>("--notes", "-n") { Description = "What the proposer should know.", HelpName = "TEXT" };
+        var notes = new Option<string?>("--notes", "-n") { Description = "Comment for the proposer", HelpName = "TEXT" };
         return new Command(verb, description) { id, notes }.Acting(context, "admin", async call =>
         {
             var decided = await call.Api.PostAsync($"{Path(call.Value(id))}/{verb}", json =>
@@ -107,7 +107,7 @@ internal static class PolicyProposals
         foreach (var line in text.TrimEnd('\n').Split('\n')) printer.Line(line.TrimEnd('\r'));
     }
 
-    private static Argument<string> Id() => new("PROPOSAL") { Description = "The proposal's id." };
+    private static Argument<string> Id() => new("PROPOSAL") { Description = "Proposal ID" };
 
     private static string Path(string id) => $"{Root}/{Uri.EscapeDataString(id)}";
 }

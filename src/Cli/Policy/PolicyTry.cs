@@ -10,20 +10,20 @@ internal static class PolicyTry
 {
     internal static Command Create(CliContext context)
     {
-        var file = new Argument<string>("FILE") { Description = "The policy data." };
+        var file = new Argument<string>("FILE") { Description = "Policy file" };
         var since = new Option<TimeSpan>("--since")
         {
-            Description = "How far back.",
+            Description = "How far back to evaluate runs",
             HelpName = "DURATION",
             DefaultValueFactory = _ => TimeSpan.FromDays(90),
             CustomParser = result =>
             {
                 if (DurationText.TryParse(result.Tokens[0].Value, out var duration) && duration > TimeSpan.Zero) return duration;
-                result.AddError($"'{result.Tokens[0].Value}' is no duration; write 90d or 12h.");
+                result.AddError($"'{result.Tokens[0].Value}' is not a valid duration. Use a value such as 90d or 12h.");
                 return default;
             },
         };
-        return new Command("try", "Judge past runs by a policy file and by the one in force, and say what would be different. Nothing changes.") { file, since }
+        return new Command("try", "Simulate a policy against past runs and compare it with the active policy") { file, since }
             .Acting(context, "admin", async call =>
             {
                 var text = await PolicyCommands.Text(context, call.Value(file)!, call.Stop);
@@ -37,25 +37,26 @@ internal static class PolicyTry
                 var check = await call.Api.PostAsync("/api/v1/policy/check", json => json.WriteString("data", text), null, call.Stop);
                 var changes = report.Items("changes").ToList();
                 call.Printer.Line($"{report.Text("runs")} runs since {report.Time("since")}"
-                    + (report.IsTrue("complete") ? "" : ", the oldest ones only")
-                    + (report.Text("unknown") is "0" ? "" : $"; of {report.Text("unknown")} too little is known"));
+                    + (report.IsTrue("complete") ? "" : " (oldest runs only)")
+                    + (report.Text("unknown") is "0" ? "" : $"; {report.Text("unknown")} could not be evaluated because data is missing"));
                 call.Printer.Table(
-                    changes, "nothing would be different", new Column("RUNS", "runs"), new Column("WOULD", Would), new Column("BY RULE", "rule"),
-                    new Column("SUCH AS", c => string.Join(", ", c.Items("examples").Select(e => $"{e.Text("ticket_id")} (run {e.Text("session_id")})"))));
-                foreach (var doubt in check.Items("doubts")) call.Printer.Line($"mind: line {doubt.Text("line")}: {doubt.Text("message")}");
+                    changes, "no runs would be affected", new Column("RUNS", "runs"), new Column("WOULD", Would), new Column("RULE", "rule"),
+                    new Column("EXAMPLES", c => string.Join(", ", c.Items("examples").Select(e => $"{e.Text("ticket_id")} (run {e.Text("session_id")})"))));
+                foreach (var doubt in check.Items("doubts")) call.Printer.Line($"warning: line {doubt.Text("line")}: {doubt.Text("message")}");
                 foreach (var doubtful in report.Items("doubtful")) call.Printer.Line(Mind(doubtful));
                 return ExitCodes.Ok;
             });
     }
 
     private static string Mind(JsonElement condition) =>
-        $"mind: the condition of {condition.Text("requirement")} held for {(condition.Text("held") == "0" ? "none" : "all")} of {condition.Text("runs")} runs";
+        $"warning: the condition of {condition.Text("requirement")} matched {(condition.Text("held") == "0" ? "none" : "all")} of "
+            + $"{condition.Text("runs")} runs";
 
     private static string Would(JsonElement change) => change.Text("effect") switch
     {
         "denied" => "be denied",
         "allowed" => "be allowed",
-        "nobody" => "ask nobody any more",
-        _ => $"ask {change.Text("people")} {(change.Text("people") == "1" ? "person" : "people")}",
+        "nobody" => "no longer require approval",
+        _ => $"require approval from {change.Text("people")} {(change.Text("people") == "1" ? "person" : "people")}",
     };
 }

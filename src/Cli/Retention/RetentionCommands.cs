@@ -9,7 +9,7 @@ internal static class RetentionCommands
 {
     private const string Root = "/api/v1/retention";
 
-    internal static Command Create(CliContext context) => new("retention", "See what of old runs is removed, and hold what must be kept.")
+    internal static Command Create(CliContext context) => new("retention", "Manage data retention and legal holds")
     {
         Status(context),
         Plan(context),
@@ -19,20 +19,20 @@ internal static class RetentionCommands
     };
 
     private static Command Status(CliContext context) =>
-        new Command("status", "Show when old runs are cut, and how far that has come.").Acting(context, "auditor", async call =>
+        new Command("status", "Show retention rules and cleanup progress").Acting(context, "auditor", async call =>
         {
             var status = await call.Api.GetAsync(Root, call.Stop);
             if (call.Printer.WroteJson(status)) return ExitCodes.Ok;
             var sweep = status.At("last_sweep");
             var hasSwept = sweep.ValueKind == JsonValueKind.Object;
             call.Printer.Facts(
-                ("retention", status.IsTrue("enabled") ? "on" : "off: nothing is ever removed"),
+                ("retention", status.IsTrue("enabled") ? "on" : "off: data is kept indefinitely"),
                 ("holds", status.Text("holds")),
                 (
-                    "last sweep",
+                    "last cleanup",
                     !hasSwept ? "none yet"
-                    : sweep.Text("ended_at").Length > 0 ? $"ended {sweep.Time("ended_at")}"
-                    : $"since {sweep.Time("began_at")}"
+                    : sweep.Text("ended_at").Length > 0 ? $"finished {sweep.Time("ended_at")}"
+                    : $"running since {sweep.Time("began_at")}"
                 ),
                 ("archived", hasSwept ? sweep.Text("archived") : ""),
                 ("output removed", hasSwept ? sweep.Text("output_removed") : ""),
@@ -45,7 +45,7 @@ internal static class RetentionCommands
         });
 
     private static Command Plan(CliContext context) =>
-        new Command("plan", "Say what the next sweep would remove; nothing is.").Acting(context, "auditor", async call =>
+        new Command("plan", "Preview what the next cleanup would remove").Acting(context, "auditor", async call =>
         {
             var plan = await call.Api.GetAsync(Root + "/plan", call.Stop);
             if (call.Printer.WroteJson(plan)) return ExitCodes.Ok;
@@ -58,12 +58,12 @@ internal static class RetentionCommands
         });
 
     private static Command Holds(CliContext context) =>
-        new Command("holds", "List legal holds.").Acting(context, "auditor", async call =>
+        new Command("holds", "List legal holds").Acting(context, "auditor", async call =>
         {
             var holds = await WholeList.Read(call, Root + "/holds?limit=200");
             return call.Printer.Page(
                 holds,
-                "nothing is held",
+                "no legal holds",
                 new Column("HELD", h => $"{h.Text("kind")} {h.Text("subject")}"),
                 new Column("BY", "held_by"),
                 new Column("SINCE", h => h.Time("held_at")),
@@ -74,8 +74,8 @@ internal static class RetentionCommands
     private static Command Hold(CliContext context)
     {
         var (run, ticket) = Subject();
-        var reason = new Option<string>("--reason", "-r") { Description = "Why; it is in the audit log.", Required = true, HelpName = "TEXT" };
-        return new Command("hold", "Keep a run, or all runs of a ticket, until the hold is lifted.") { run, ticket, reason }
+        var reason = new Option<string>("--reason", "-r") { Description = "Reason, recorded in the audit log", Required = true, HelpName = "TEXT" };
+        return new Command("hold", "Place a legal hold on a run or on all runs for a ticket") { run, ticket, reason }
             .Acting(context, "admin", async call =>
             {
                 OneOf(call.Value(run), call.Value(ticket));
@@ -85,29 +85,29 @@ internal static class RetentionCommands
                     if (call.Value(ticket) is { } name) json.WriteString("ticket", name);
                     json.WriteString("reason", call.Value(reason));
                 }, null, call.Stop);
-                return call.Printer.Answer(hold, $"{hold.Text("kind")} {hold.Text("subject")} is held");
+                return call.Printer.Answer(hold, $"{hold.Text("kind")} {hold.Text("subject")} is on legal hold");
             });
     }
 
     private static Command Lift(CliContext context)
     {
         var (run, ticket) = Subject();
-        return new Command("lift", "Lift a hold: retention goes on with what it kept.") { run, ticket }.Acting(context, "admin", async call =>
+        return new Command("lift", "Lift a legal hold so that retention rules apply again") { run, ticket }.Acting(context, "admin", async call =>
         {
             OneOf(call.Value(run), call.Value(ticket));
             var id = call.Value(run) is { } number ? string.Create(CultureInfo.InvariantCulture, $"run:{number}") : $"ticket:{call.Value(ticket)}";
             var hold = await call.Api.DeleteAsync($"{Root}/holds/{Uri.EscapeDataString(id)}", call.Stop);
-            return call.Printer.Answer(hold, $"{hold.Text("kind")} {hold.Text("subject")} is held no more");
+            return call.Printer.Answer(hold, $"{hold.Text("kind")} {hold.Text("subject")} is no longer on legal hold");
         });
     }
 
     private static (Option<int?> Run, Option<string?> Ticket) Subject() => (
-        new("--run") { Description = "The run.", HelpName = "ID" },
-        new("--ticket", "-t") { Description = "The ticket: all of its runs, later ones too.", HelpName = "TICKET" });
+        new("--run") { Description = "Run ID", HelpName = "ID" },
+        new("--ticket", "-t") { Description = "Ticket ID; covers all its runs, including future ones", HelpName = "TICKET" });
 
     private static void OneOf(int? run, string? ticket)
     {
-        if (run is null == ticket is null) throw new CliFailureException("give either --run or --ticket.", ExitCodes.Usage);
+        if (run is null == ticket is null) throw new CliFailureException("specify either --run or --ticket.", ExitCodes.Usage);
     }
 
     private static string Days(JsonElement rule, string name) => rule.Text(name) is { Length: > 0 } days ? $"{days} d" : "kept";

@@ -10,13 +10,14 @@ internal static class FolderImport
     internal static int Save(CliContext context, string path, ImportedFolder made, string? target, string? id)
     {
         if (id is not null)
-            throw new CliFailureException("--id is for one runbook; those of an export are named after its templates.", ExitCodes.Usage);
+            throw new CliFailureException("--id cannot be used with an AWX export, whose runbooks are named after their templates.", ExitCodes.Usage);
         if (target is null)
-            throw new CliFailureException($"{path} becomes {made.Files.Count} files: say --out FOLDER.", ExitCodes.Usage);
+            throw new CliFailureException(
+                $"importing {path} creates {made.Files.Count} files. Specify a directory with --out FOLDER.", ExitCodes.Usage);
         var folder = Path.GetFullPath(target, context.CurrentDirectory);
         // Before anything is written: half of an import would be in the way of the next one.
         if (made.Files.FirstOrDefault(f => Path.Exists(Path.Combine(folder, f.Name))) is { } there)
-            throw new CliFailureException($"cannot write {Path.Combine(target, there.Name)}: it exists. Name another folder.", ExitCodes.Usage);
+            throw new CliFailureException($"cannot write {Path.Combine(target, there.Name)}: it exists. Choose another directory.", ExitCodes.Usage);
         try
         {
             Directory.CreateDirectory(folder);
@@ -29,9 +30,10 @@ internal static class FolderImport
         foreach (var file in made.Files) RunbookImport.Save(context, Path.Combine(target, file.Name), file.Text);
         RunbookImport.List(context, path, made.Missing);
         if (made.Missing.Count(m => m.IsOpen) is > 0 and var open)
-            context.Error.WriteLine($"{path}: {open} of these decide{(open == 1 ? "s" : "")} what runs: "
-                + $"a runbook can be stored when its {OpenPoint.Field} are settled and deleted.");
-        context.Out.WriteLine(SafeText.Line($"{made.Files.Count} files written to {target}. In this folder, next:"));
+            context.Error.WriteLine(
+                $"{path}: {open} of these affect{(open == 1 ? "s" : "")} what runs. Resolve and delete each runbook's {OpenPoint.Field} before you "
+                    + "save it.");
+        context.Out.WriteLine(SafeText.Line($"{made.Files.Count} files written to {target}. Next, run these commands in that directory:"));
         foreach (var next in made.Next) context.Out.WriteLine(SafeText.Line($"  {next}"));
         return made.Missing.Count == 0 ? ExitCodes.Ok : RunbookImport.PartsMissing;
     }

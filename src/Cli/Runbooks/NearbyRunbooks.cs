@@ -26,7 +26,7 @@ internal sealed class NearbyRunbooks(ApiCall? call, IReadOnlyList<RunbookFile> g
     public IEnumerable<string> Ids => (_catalog ?? []).Union(_files.Keys, StringComparer.Ordinal);
 
     /// <inheritdoc/>
-    public string Places => $": it is not stored, not among the given files, and in no file of {_folder}";
+    public string Places => $": it was not found on the server, in the specified files or in {_folder}";
 
     /// <summary>Files of the folder that were read although nobody gave them: they have to be stored with the runbook.</summary>
     public IEnumerable<RunbookFile> NotGiven => _files.Values.Except(given);
@@ -34,7 +34,7 @@ internal sealed class NearbyRunbooks(ApiCall? call, IReadOnlyList<RunbookFile> g
     /// <summary>Finds what a file uses. False when all of it is stored, so that the server can look at the file by itself.</summary>
     internal async Task<bool> FindUsed(RunbookFile file)
     {
-        _folder = Path.GetDirectoryName(file.Path) is { Length: > 0 } named ? named : "its folder";
+        _folder = Path.GetDirectoryName(file.Path) is { Length: > 0 } named ? named : "the same directory";
         var wanted = new Queue<string>(file.Uses());
         if (wanted.Count == 0) return false;
         _catalog ??= call is null ? []
@@ -79,6 +79,6 @@ internal sealed class NearbyRunbooks(ApiCall? call, IReadOnlyList<RunbookFile> g
         _open.RemoveAt(_open.Count - 1);
         return _read[id] = loaded.Runbook is { } runbook
             ? (new(runbook, 1), null)
-            : (null, $"{id} is not good: {file.Path}:{loaded.Problems[0].Line}: {loaded.Problems[0].Message}");
+            : (null, $"{id} is invalid: {file.Path}:{loaded.Problems[0].Line}: {loaded.Problems[0].Message}");
     }
 }

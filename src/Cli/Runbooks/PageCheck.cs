@@ -13,17 +13,21 @@ internal static class PageCheck
 {
     private static readonly Dictionary<PageFindingKind, string> Words = new()
     {
-        [PageFindingKind.Reads] = "only reads",
-        [PageFindingKind.Changes] = "may change something",
+        [PageFindingKind.Reads] = "read-only",
+        [PageFindingKind.Changes] = "may make changes",
         [PageFindingKind.Question] = "?",
-        [PageFindingKind.Instruction] = "by hand",
+        [PageFindingKind.Instruction] = "manual",
         [PageFindingKind.Text] = "text",
     };
 
     internal static Command Create(CliContext context)
     {
-        var files = new Argument<string[]>("FILE") { Description = "Pages of Markdown, or folders with a SKILL.md.", Arity = ArgumentArity.OneOrMore };
-        var command = new Command("check", "Say what a page has: commands, what they must know, and what people do by hand. Nothing runs, and no API is needed.")
+        var files = new Argument<string[]>("FILE")
+        {
+            Description = "Markdown files, or directories that contain a SKILL.md",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        var command = new Command("check", "List the commands, required values and manual steps in a Markdown runbook, offline")
         {
             files,
         };
@@ -40,7 +44,9 @@ internal static class PageCheck
 
     private static bool Check(Printer printer, RunbookFile file)
     {
-        if (!file.IsPage) throw new CliFailureException($"{file.Path} is no page; for YAML and JSON there is `{ThisCommand.Name} runbook validate`.", ExitCodes.Usage);
+        if (!file.IsPage)
+            throw new CliFailureException(
+                $"{file.Path} is not a Markdown file. For YAML and JSON, use `{ThisCommand.Name} runbook validate`.", ExitCodes.Usage);
         var text = Encoding.UTF8.GetString(file.Bytes);
         var findings = PageFindings.Of(text);
         printer.Table(
@@ -51,12 +57,13 @@ internal static class PageCheck
                 ["what"] = AdHocRunbook.NameOf(f.Text),
                 ["note"] = string.Join("; ", new[] { f.Needs.IsEmpty ? null : "needs " + string.Join(", ", f.Needs), f.Why }.OfType<string>()),
             }.Element()),
-            $"{file.Path}: no command and no numbered list",
-            new Column("LINE", "line"), new Column("FOUND", "found"), new Column("WHAT", "what"), new Column("TO KNOW", "note"));
+            $"{file.Path}: no commands or numbered lists found",
+            new Column("LINE", "line"), new Column("TYPE", "found"), new Column("CONTENT", "what"), new Column("NOTES", "note"));
         foreach (var warning in file.Warnings()) printer.Line($"{file.Path}: warning: {warning}");
         if (!PageFindings.IsRunbook(text))
         {
-            printer.Line($"{file.Path} is no runbook: work with it by `{ThisCommand.Name} investigate TICKET --with {file.Path}`, or write `runbook:` with an `id` into its front matter.");
+            printer.Line($"{file.Path} is not a runbook. Use it with `{ThisCommand.Name} investigate TICKET --with {file.Path}`, or add `runbook:` "
+                + "with an `id` to its front matter.");
             return true;
         }
 
@@ -66,13 +73,14 @@ internal static class PageCheck
             printer.Line($"{file.Path}:{problem.Line}:{problem.Column}: {problem.Message}");
         var id = file.OwnId() ?? "it";
         var isOpen = problems.Count > 0 && problems.All(p => p.Code == OpenPoint.Code);
-        printer.Line($"{file.Path}: {(problems.Count == 0 ? $"good, {id}" : isOpen ? $"{problems.Count} open before {id} can be stored" : "not a good runbook")}");
+        printer.Line($"{file.Path}: {(problems.Count == 0 ? $"valid, {id}" : isOpen ? $"resolve the open points ({problems.Count}) before saving {id}" : "not a valid runbook")}");
         // Nobody would miss the worker's own disk there, and everybody that of the machine they had in mind.
         var nowhere = loaded.Runbook?.Steps
             .Count(s => s is { Ask: null, Hosts.IsDefaultOrEmpty: true } && s.Connector == StepConnectorTable.Default) ?? 0;
         if (nowhere > 0)
-            printer.Line($"{file.Path}: {nowhere} {(nowhere == 1 ? "command names" : "commands name")} no host and will run in a sandbox on the worker, which has "
-                + "files and services of no machine. Where a machine is meant, write `hosts:` under `runbook:`, or `# hosts:` at the top of a block.");
+            printer.Line($"{file.Path}: {nowhere} {(nowhere == 1 ? "command specifies" : "commands specify")} no host and will run in a sandbox on "
+                + "the worker, without access to any host's files or services. To run on a host, add `hosts:` under `runbook:`, or `# hosts:` at the "
+                + "top of a code block.");
         return problems.Count == 0 || isOpen;
     }
 }

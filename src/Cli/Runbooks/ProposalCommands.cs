@@ -9,23 +9,23 @@ internal static class ProposalCommands
 {
     private const string Root = "/api/v1/runbook-proposals";
 
-    internal static Command Create(CliContext context) => new("proposal", "Decide about runbooks that operators and AI agents propose.")
+    internal static Command Create(CliContext context) => new("proposal", "Review runbooks proposed by operators and AI agents")
     {
         List(context),
         Show(context),
-        Decide(context, "accept", "Store a proposed runbook as its newest version."),
-        Decide(context, "decline", "Put a proposed runbook aside."),
+        Decide(context, "accept", "Accept a proposal and save it as the runbook's latest version"),
+        Decide(context, "decline", "Decline a runbook proposal"),
     };
 
     private static Command List(CliContext context)
     {
-        var all = new Option<bool>("--all", "-a") { Description = "Also those that were decided." };
-        return new Command("list", "List proposed runbooks.") { all }.Acting(context, "viewer", async call =>
+        var all = new Option<bool>("--all", "-a") { Description = "Include accepted and declined proposals" };
+        return new Command("list", "List runbook proposals") { all }.Acting(context, "viewer", async call =>
         {
             var page = await call.Api.GetAsync($"{Root}?limit=200{(call.Value(all) ? "" : "&state=open")}", call.Stop);
             return call.Printer.Page(
                 page,
-                "no runbook waits for a decision",
+                "no pending runbook proposals",
                 new Column("PROPOSAL", "proposal_id"),
                 new Column("RUNBOOK", "runbook_id"),
                 new Column("STATE", "state"),
@@ -38,7 +38,7 @@ internal static class ProposalCommands
     private static Command Show(CliContext context)
     {
         var id = Id();
-        return new Command("show", "Show a proposed runbook's text.") { id }.Acting(context, "viewer", async call =>
+        return new Command("show", "Show the source of a proposed runbook") { id }.Acting(context, "viewer", async call =>
         {
             var proposal = await call.Api.GetAsync(Path(call.Value(id)), call.Stop);
             if (call.Printer.WroteJson(proposal)) return ExitCodes.Ok;
@@ -51,7 +51,7 @@ internal static class ProposalCommands
     private static Command Decide(CliContext context, string verb, string description)
     {
         var id = Id();
-        var notes = new Option<string?>("--notes", "-n") { Description = "What the proposer should know.", HelpName = "TEXT" };
+        var notes = new Option<string?>("--notes", "-n") { Description = "Comment for the proposer", HelpName = "TEXT" };
         return new Command(verb, description) { id, notes }.Acting(context, "admin", async call =>
         {
             var decided = await call.Api.PostAsync($"{Path(call.Value(id))}/{verb}", json =>
@@ -62,7 +62,7 @@ internal static class ProposalCommands
         });
     }
 
-    private static Argument<string> Id() => new("PROPOSAL") { Description = "The proposal's id." };
+    private static Argument<string> Id() => new("PROPOSAL") { Description = "Proposal ID" };
 
     private static string Path(string id) => $"{Root}/{Uri.EscapeDataString(id)}";
 }

@@ -9,7 +9,7 @@ namespace Cavra.Actors.Cli.Runbooks;
 /// <summary><c>cavra runbook ...</c></summary>
 internal static class RunbookCommands
 {
-    internal static Command Create(CliContext context) => new("runbook", "List, check and store runbooks.")
+    internal static Command Create(CliContext context) => new("runbook", "Validate, import and manage runbooks")
     {
         List(context),
         Show(context),
@@ -28,15 +28,18 @@ internal static class RunbookCommands
 
     private static Command List(CliContext context)
     {
-        var retired = new Option<bool>("--retired") { Description = "Those that were retired, instead of the others." };
-        var stale = new Option<bool>("--stale") { Description = "Those that did not work for 90 days, or that name hosts, credentials or runbooks that are gone." };
-        return new Command("list", "List the tenant's runbooks.") { retired, stale }.Acting(context, "viewer", async call =>
+        var retired = new Option<bool>("--retired") { Description = "List archived runbooks instead" };
+        var stale = new Option<bool>("--stale")
+        {
+            Description = "List runbooks that have not succeeded in 90 days, or that refer to missing hosts, credentials or runbooks",
+        };
+        return new Command("list", "List runbooks") { retired, stale }.Acting(context, "viewer", async call =>
         {
             if (call.Value(stale)) return await new StaleRunbooks(call).List();
             var all = await WholeList.Read(call, $"/api/v1/runbooks?limit=200{(call.Value(retired) ? "&retired=true" : "")}");
             return call.Printer.Page(
                 all,
-                call.Value(retired) ? "no runbook is retired" : $"no runbooks; store one with: {ThisCommand.Name} runbook apply FILE",
+                call.Value(retired) ? "no archived runbooks" : $"no runbooks; add one with: {ThisCommand.Name} runbook apply FILE",
                 new Column("RUNBOOK", "runbook_id"),
                 new Column("VERSION", "version"),
                 new Column("TITLE", "title"),
@@ -50,9 +53,9 @@ internal static class RunbookCommands
 
     private static Command Show(CliContext context)
     {
-        var id = new Argument<string>("RUNBOOK") { Description = "The runbook's id." };
-        var version = new Option<int?>("--version") { Description = "A stored version; the newest when not given.", HelpName = "N" };
-        var command = new Command("show", "Show a runbook's text.") { id, version };
+        var id = new Argument<string>("RUNBOOK") { Description = "Runbook ID" };
+        var version = new Option<int?>("--version") { Description = "Version to show (default: the latest)", HelpName = "N" };
+        var command = new Command("show", "Show a runbook's source") { id, version };
         return command.Acting(context, "viewer", async call =>
         {
             var query = call.Value(version) is { } number ? $"?version={number}" : "";
@@ -72,7 +75,7 @@ internal static class RunbookCommands
     private static Command Apply(CliContext context)
     {
         var files = Files();
-        var command = new Command("apply", "Store runbooks: a new version each, unless nothing changed.") { files };
+        var command = new Command("apply", "Save runbooks, creating a new version of each one that changed") { files };
         if (!ManagedProgram.IsThis) return command.Acting(context).ByManagedProgram();
         return command.Acting(context, "admin", async call =>
         {
@@ -80,8 +83,8 @@ internal static class RunbookCommands
             // None is stored while one of them waits for a person.
             if (documents.SelectMany(d => d.OpenPoints()).ToList() is { Count: > 0 } open)
             {
-                var left = documents.Any(d => d.IsPage) ? "points are left to you" : "an import left points to you";
-                throw new CliFailureException(string.Join('\n', open.Prepend($"{OpenPoint.Code}: {left}; nothing was stored")));
+                var left = documents.Any(d => d.IsPage) ? "resolve the open points first" : "resolve the open points from the import first";
+                throw new CliFailureException(string.Join('\n', open.Prepend($"{OpenPoint.Code}: {left}; nothing was saved")));
             }
 
             foreach (var document in documents)
@@ -94,5 +97,9 @@ internal static class RunbookCommands
         });
     }
 
-    internal static Argument<string[]> Files() => new("FILE") { Description = "Files of YAML, JSON or Markdown, or folders with a SKILL.md.", Arity = ArgumentArity.OneOrMore };
+    internal static Argument<string[]> Files() => new("FILE")
+    {
+        Description = "YAML, JSON or Markdown files, or directories that contain a SKILL.md",
+        Arity = ArgumentArity.OneOrMore,
+    };
 }

@@ -28,7 +28,8 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
         try
         {
             var length = new FileInfo(full).Length;
-            if (length > MaxBytes) throw new CliFailureException($"{path} has {length} bytes; a runbook may have {MaxBytes}.", ExitCodes.Usage);
+            if (length > MaxBytes)
+                throw new CliFailureException($"{path} is {length} bytes; the limit for a runbook is {MaxBytes}.", ExitCodes.Usage);
             return new RunbookFile(path, TextFile.Utf8(path, File.ReadAllBytes(full)), full.EndsWith(".json", StringComparison.OrdinalIgnoreCase))
             {
                 Folder = System.IO.Path.GetDirectoryName(full)!,
@@ -121,7 +122,7 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
         var answer = IsJson ? default : await api.SendAsync(HttpMethod.Post, "/api/v1/runbooks/validate", Content(), cancellationToken);
         var problems = answer.Items("problems").Select(p => $"{Path}:{p.Text("line")}:{p.Text("column")}: {p.Text("message")}").ToList();
         return new CliFailureException(
-            problems.Count > 0 ? string.Join("\n  ", problems) : $"{Path} has no runbook_id at its top level.",
+            problems.Count > 0 ? string.Join("\n  ", problems) : $"{Path} has no top-level runbook_id.",
             ExitCodes.Usage);
     }
 
@@ -134,7 +135,7 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
         }
         catch (JsonException e)
         {
-            throw new CliFailureException($"{Path} is not JSON: {e.Message}", ExitCodes.Usage);
+            throw new CliFailureException($"{Path} is not valid JSON: {e.Message}", ExitCodes.Usage);
         }
     }
 

@@ -16,23 +16,24 @@ internal static partial class RunbookImport
     {
         var file = new Argument<string>("FILE")
         {
-            Description = "A Rundeck job (YAML or XML), an Ansible playbook, a list of ansible commands, or what awx export wrote.",
+            Description = "Rundeck job (YAML or XML), Ansible playbook, list of ansible commands, or output of awx export",
         };
-        var id = new Option<string?>("--id") { Description = "The runbook's id; made of its title when not given.", HelpName = "rb-..." };
+        var id = new Option<string?>("--id") { Description = "Runbook ID (default: generated from the title)", HelpName = "rb-..." };
         var target = new Option<string?>("--out")
         {
-            Description = "File to write, or the folder for an export of AWX; standard output when not given.",
+            Description = "Output file, or output directory for an AWX export (default: standard output)",
             HelpName = "FILE",
         };
         var command = new Command("import",
-            "Make a runbook of another tool's file, offline. Parts that it cannot have are listed on standard error. "
-            + "Exit codes: 0 everything was taken, 1 no runbook can be made of it, 2 wrong usage, 3 parts are missing.") { file, id, target };
+            "Convert a Rundeck, Ansible or AWX file to a runbook, offline\nUnsupported parts are listed on standard error. Exit codes: 0 fully "
+                + "imported, 1 import failed, 2 usage error, 3 partially imported.") { file, id, target };
         if (!ManagedProgram.IsThis) return command.ByManagedProgram();
         command.SetAction(parsed =>
         {
             var path = parsed.GetValue(file)!;
             if (parsed.GetValue(id) is { } given && !RunbookId().IsMatch(given))
-                throw new CliFailureException($"{given} is no id of a runbook: rb- and letters, digits, dot, dash, underscore.", ExitCodes.Usage);
+                throw new CliFailureException(
+                    $"{given} is not a valid runbook ID. Use rb- followed by letters, digits, dots, dashes or underscores.", ExitCodes.Usage);
             var text = Encoding.UTF8.GetString(Read(context, path));
             if (Checked(path, () => AwxExport.Of(path, text, context.Time.GetUtcNow())) is { } folder)
                 return FolderImport.Save(context, path, folder, parsed.GetValue(target), parsed.GetValue(id));
@@ -43,10 +44,11 @@ internal static partial class RunbookImport
                 context.Out.Write(context.IsTerminal ? SafeText.Block(made.Text) : made.Text);
             List(context, path, made.Missing);
             if (made.Missing.Count(m => m.IsOpen) is > 0 and var open)
-                context.Error.WriteLine($"{path}: {open} of these decide{(open == 1 ? "s" : "")} what runs: "
-                    + $"the runbook can be stored when its {OpenPoint.Field} are settled and deleted.");
+                context.Error.WriteLine(
+                    $"{path}: {open} of these affect{(open == 1 ? "s" : "")} what runs. Resolve and delete the runbook's {OpenPoint.Field} before "
+                        + "you save it.");
             foreach (var used in made.Uses)
-                context.Error.WriteLine($"{path}: uses {used}, which was not looked at: import and store that job first.");
+                context.Error.WriteLine($"{path}: uses {used}, which was not checked. Import and save that job first.");
             return made.Missing.Count == 0 ? ExitCodes.Ok : PartsMissing;
         });
         return command;
@@ -56,7 +58,7 @@ internal static partial class RunbookImport
     internal static void List(CliContext context, string path, IEnumerable<MissingPart> missing)
     {
         foreach (var part in missing)
-            context.Error.WriteLine(SafeText.Line($"{path}:{part.Line}: not taken: {part.What}; instead: {part.Instead}"));
+            context.Error.WriteLine(SafeText.Line($"{path}:{part.Line}: not imported: {part.What}; hint: {part.Instead}"));
     }
 
     private static T Checked<T>(string path, Func<T> read)
@@ -80,7 +82,7 @@ internal static partial class RunbookImport
             var bytes = new byte[ImportedRunbook.MaxBytes + 1];
             var count = input.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
             return count <= ImportedRunbook.MaxBytes ? Utf8(path, bytes[..count])
-                : throw new CliFailureException($"{ImportException.TooLarge}: {path} has more than {ImportedRunbook.MaxBytes >> 20} MiB");
+                : throw new CliFailureException($"{ImportException.TooLarge}: {path} is larger than {ImportedRunbook.MaxBytes >> 20} MiB");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -101,7 +103,9 @@ internal static partial class RunbookImport
         }
         catch (ArgumentException)
         {
-            throw new CliFailureException($"{path}:1: the file is not {name}, as its first line says. Save it as UTF-8 and try again.", ExitCodes.Usage);
+            throw new CliFailureException(
+                $"{path}:1: the file declares the encoding {name} but is not valid in that encoding. Save it as UTF-8 and try "
+                    + "again.", ExitCodes.Usage);
         }
     }
 

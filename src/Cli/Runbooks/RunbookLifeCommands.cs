@@ -8,14 +8,14 @@ namespace Cavra.Actors.Cli.Runbooks;
 internal static class RunbookLifeCommands
 {
     internal static Command Retire(CliContext context) =>
-        WithReason(context, "retire", "Retire a runbook: it starts nothing any more and stands in no list. Its runs stay.");
+        WithReason(context, "retire", "Archive a runbook so that it is hidden and cannot be started (its runs are kept)");
 
-    internal static Command Restore(CliContext context) => WithReason(context, "restore", "Take back that a runbook was retired.");
+    internal static Command Restore(CliContext context) => WithReason(context, "restore", "Restore an archived runbook");
 
     internal static Command Remove(CliContext context)
     {
         var id = Id();
-        return new Command("remove", "Remove a runbook that never ran, with all its versions.") { id }.Acting(context, "admin", async call =>
+        return new Command("remove", "Delete all versions of a runbook that has never run") { id }.Acting(context, "admin", async call =>
         {
             Print(call, await call.Api.DeleteAsync(Path(call.Value(id)), call.Stop));
             return ExitCodes.Ok;
@@ -25,7 +25,11 @@ internal static class RunbookLifeCommands
     private static Command WithReason(CliContext context, string verb, string description)
     {
         var id = Id();
-        var reason = new Option<string?>("--reason", "-r") { Description = "Why; who tries to start it sees it.", HelpName = "TEXT" };
+        var reason = new Option<string?>("--reason", "-r")
+        {
+            Description = "Reason, shown to anyone who tries to start the runbook",
+            HelpName = "TEXT",
+        };
         return new Command(verb, description) { id, reason }.Acting(context, "admin", async call =>
         {
             Print(call, await call.Api.PostAsync($"{Path(call.Value(id))}/{verb}", json =>
@@ -42,11 +46,11 @@ internal static class RunbookLifeCommands
         call.Printer.Line($"{answer.Text("runbook_id")} {answer.Text("state")}");
         foreach (var user in answer.Items("used_by").Select(JsonRead.Shown))
             call.Printer.Remark(user.StartsWith("runbook ", StringComparison.Ordinal)
-                ? $"still used by {user}: it keeps the steps, and can be stored anew only without this one"
-                : $"still named by {user}: what it starts is refused");
+                ? $"still used by {user}, which keeps its copy of the steps but cannot be saved again until the reference is removed"
+                : $"still referenced by {user}, whose runs will be rejected");
     }
 
-    private static Argument<string> Id() => new("RUNBOOK") { Description = "The runbook's id." };
+    private static Argument<string> Id() => new("RUNBOOK") { Description = "Runbook ID" };
 
     private static string Path(string id) => $"/api/v1/runbooks/{Uri.EscapeDataString(id)}";
 }

@@ -49,17 +49,17 @@ internal static class RunbookOutlook
         if (problems.Exists(p => p.Text("code") == "environment_not_allowed"))
             return [];
         if (problems.Find(p => p.Text("code") != "quorum_unsatisfiable") is { ValueKind: JsonValueKind.Object } problem)
-            return [$"{(problem.Text("code") == "inputs_invalid" ? "depends on inputs" : "refused")}: {problem.Text("detail")}"];
+            return [$"{(problem.Text("code") == "inputs_invalid" ? "depends on inputs" : "denied")}: {problem.Text("detail")}"];
         var asked = plan.Items("steps").Where(s => s.Text("gate.quorum").Length > 0 && !s.IsTrue("gate.automatic")).ToList();
         if (asked.Count == 0)
-            return ["asks nobody"];
+            return ["no approval required"];
         var rules = asked.SelectMany(s => s.Items("rules")).ToList();
         // Two people are needed where any step needs them.
         var quorum = asked.Select(s => s.Text("gate.quorum")).Max(StringComparer.Ordinal);
         return
         [
-            $"asks people ({quorum}): {AskedBecause.Reasons(rules)}",
-            .. AskedBecause.Remedies(rules).Select(r => $"To change that: {r}."),
+            $"requires approval ({quorum}): {AskedBecause.Reasons(rules)}",
+            .. AskedBecause.Remedies(rules).Select(r => $"To change this: {r}."),
         ];
     }
 }

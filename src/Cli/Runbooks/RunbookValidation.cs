@@ -12,7 +12,7 @@ internal static class RunbookValidation
     internal static Command Create(CliContext context)
     {
         var files = RunbookCommands.Files();
-        var command = new Command("validate", "Check runbooks without storing them; exit code 1 when one is bad.") { files };
+        var command = new Command("validate", "Validate runbooks without saving them (exits with 1 if any is invalid)") { files };
         if (!ManagedProgram.IsThis) return command.Acting(context).ByManagedProgram();
         return command.Acting(context, "operator", async call =>
         {
@@ -34,7 +34,7 @@ internal static class RunbookValidation
     /// <summary>The same rules without a server. Used runbooks are found among the files.</summary>
     private static async Task<int> CheckHere(CliContext context, IReadOnlyList<string> files, Printer printer, string why)
     {
-        printer.Remark($"checked without an API, so without its policy, hosts and stored runbooks: {why.Split('\n')[0]}");
+        printer.Remark($"validated offline, without the server's policy, hosts and saved runbooks: {why.Split('\n')[0]}");
         var good = true;
         var read = files.Select(file => (Path: file, File: Read(context, file, out var problem), Problem: problem)).ToList();
         var given = read.Select(r => r.File).OfType<RunbookFile>().ToList();
@@ -91,8 +91,9 @@ internal static class RunbookValidation
             return await call.Api.SendAsync(HttpMethod.Post, "/api/v1/runbooks/validate", file.Content(), call.Stop);
         var loaded = file.Load(nearby);
         var together = string.Join(' ', nearby.NotGiven.Select(f => f.Path).Prepend(file.Path));
-        return Answer(loaded, nearby.NotGiven.Select(f => $"{f.OwnId()} is not stored yet; its steps were read from {f.Path}. "
-            + $"To store them together: {ThisCommand.Name} runbook apply {together}").Concat(file.Warnings()));
+        return Answer(loaded, nearby.NotGiven.Select(f =>
+            $"{f.OwnId()} is not saved yet, so its steps were read from {f.Path}. To save the runbooks together: {ThisCommand.Name} runbook apply "
+                + $"{together}").Concat(file.Warnings()));
     }
 
     private static bool Unread(Printer printer, string message)
@@ -112,7 +113,7 @@ internal static class RunbookValidation
             return isGood;
         }
 
-        if (isGood) printer.Line($"{file}: good");
+        if (isGood) printer.Line($"{file}: valid");
         foreach (var problem in answer.Items("problems"))
         {
             var code = problem.Text("code") is { Length: > 0 } known ? $" [{known}]" : "";

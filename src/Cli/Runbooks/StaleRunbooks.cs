@@ -40,12 +40,12 @@ internal sealed class StaleRunbooks(ApiCall call)
 
         return call.Printer.Page(
             new JsonObject { ["items"] = stale }.Element(),
-            $"every runbook worked within {Long.Days} days, and names nothing that is gone",
+            $"no stale runbooks: all succeeded in the last {Long.Days} days and have no missing references",
             new Column("RUNBOOK", "runbook_id"),
-            new Column("LAST WORKED", r => r.Text("last_worked").Length > 0 ? r.Time("last_worked") : "never"),
-            new Column("IN", "environment"),
+            new Column("LAST SUCCESS", r => r.Text("last_worked").Length > 0 ? r.Time("last_worked") : "never"),
+            new Column("ENVIRONMENT", "environment"),
             new Column("BY", "requested_by"),
-            new Column("GONE", "gone"));
+            new Column("MISSING", "gone"));
     }
 
     /// <summary>Null for somebody who may not see which credentials there are.</summary>
@@ -58,7 +58,7 @@ internal sealed class StaleRunbooks(ApiCall call)
         }
         catch (CliFailureException e) when (e.Code == "forbidden")
         {
-            call.Printer.Remark("credentials are not looked at: that needs the role operator, admin or auditor");
+            call.Printer.Remark("credentials were not checked, because that requires the operator, admin or auditor role");
             return null;
         }
     }

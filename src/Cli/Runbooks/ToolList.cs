@@ -12,13 +12,13 @@ internal static class ToolList
 {
     internal static Command Create(CliContext context)
     {
-        var address = new Argument<string>("ADDRESS") { Description = "The server's address, e.g. https://tools.example/mcp." };
+        var address = new Argument<string>("ADDRESS") { Description = "MCP server URL, such as https://tools.example/mcp" };
         var token = new Option<string?>("--token-env")
         {
-            Description = "Environment variable with a bearer token for the server.",
+            Description = "Environment variable that holds a bearer token for the MCP server",
             HelpName = "VARIABLE",
         };
-        var command = new Command("tools", "List the tools of a Model Context Protocol server, with the definitions that steps name.")
+        var command = new Command("tools", "List an MCP server's tools and the definitions to reference in steps")
         {
             address,
             token,
@@ -29,7 +29,7 @@ internal static class ToolList
             {
                 var text = parsed.GetRequiredValue(address);
                 if (!Uri.TryCreate(text, UriKind.Absolute, out var server) || server.Scheme is not ("http" or "https"))
-                    throw new CliFailureException($"{text} is no http or https address.", ExitCodes.Usage);
+                    throw new CliFailureException($"{text} is not a valid HTTP or HTTPS URL.", ExitCodes.Usage);
                 var headers = new Dictionary<string, string> { ["User-Agent"] = ServiceConnector.UserAgent };
                 if (parsed.GetValue(token) is { } variable)
                     headers["Authorization"] =
@@ -58,7 +58,7 @@ internal static class ToolList
                 }
                 catch (Exception e) when (e is HttpRequestException or IOException or McpException or TimeoutException)
                 {
-                    throw new CliFailureException($"{server} gives no list of tools: {e.Message}");
+                    throw new CliFailureException($"could not list the tools of {server}: {e.Message}");
                 }
             }
         );

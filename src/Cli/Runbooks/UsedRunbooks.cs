@@ -10,8 +10,8 @@ internal static class UsedRunbooks
 {
     internal static Command Refresh(CliContext context)
     {
-        var ids = new Argument<string[]>("RUNBOOK") { Description = "Ids of runbooks that use others.", Arity = ArgumentArity.OneOrMore };
-        var command = new Command("refresh", "Store runbooks anew with the newest versions of those that they use.") { ids };
+        var ids = new Argument<string[]>("RUNBOOK") { Description = "IDs of runbooks that use other runbooks", Arity = ArgumentArity.OneOrMore };
+        var command = new Command("refresh", "Update runbooks to the latest versions of the runbooks they use") { ids };
         return command.Acting(context, "admin", async call =>
         {
             foreach (var id in call.Value(ids))
@@ -38,7 +38,7 @@ internal static class UsedRunbooks
             $"{stored.Text("runbook_id")}: version {stored.Text("version")}{(stored.IsTrue("unchanged") ? ", unchanged" : "")}{uses}"
         );
         foreach (var user in stored.Items("used_by").Select(JsonRead.Shown))
-            call.Printer.Remark($"{user} has the steps of an earlier version; to take these: {Command(user.Split(' ')[^1])}");
+            call.Printer.Remark($"{user} still uses an earlier version; to update it: {Command(user.Split(' ')[^1])}");
         foreach (var warning in stored.Items("warnings")) call.Printer.Remark("warning: " + JsonRead.Shown(warning));
     }
 
@@ -51,7 +51,7 @@ internal static class UsedRunbooks
             var newest = use.Text("newest_version");
             var state = newest.Length == 0 ? ", which was removed"
                 : newest == use.Text("version") ? ""
-                : $"; to take version {newest}: {Command([.. Enumerable.Reverse(through), runbook.Text("runbook_id")])}";
+                : $"; to update to version {newest}: {Command([.. Enumerable.Reverse(through), runbook.Text("runbook_id")])}";
             var way = through.Count == 0 ? "" : $" through {string.Join(" and ", through)}";
             printer.Remark($"uses {use.Text("runbook_id")} version {use.Text("version")}{way}{state}");
         }

@@ -11,5 +11,5 @@ internal static class HostResult
 
     /// <summary>The host's state, with a failure that a rollback would otherwise hide.</summary>
     internal static string FormatState(JsonElement host) =>
-        host.Text("state") == "rolled_back" && HasFailed(host) ? $"{host.Text("outcome")}, rolled_back" : host.Text("state");
+        host.Text("state") == "rolled_back" && HasFailed(host) ? $"{host.Text("outcome")}, rolled back" : StateNames.FormatStep(host.Text("state"));
 }

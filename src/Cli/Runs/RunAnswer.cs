@@ -11,13 +11,17 @@ internal static class RunAnswer
     internal static Command Create(CliContext context)
     {
         var id = RunCommands.Id();
-        var answer = new Option<string?>("--answer", "-a") { Description = "One of the answers; may be absent where there is only one.", HelpName = "TEXT" };
-        var step = new Option<int?>("--step", "-s") { Description = "The step that asks. Default: whichever step asks now.", HelpName = "N" };
-        var question = new Option<long?>("--question") { Description = "Refuse the answer unless this question is the open one.", HelpName = "ID" };
-        var value = new Option<string[]>("--value") { Description = "What the question wants to know; repeat for more.", HelpName = "NAME=VALUE" };
-        var couldNot = new Option<string?>("--could-not") { Description = "It could not be done, and why.", HelpName = "TEXT" };
-        var notes = new Option<string?>("--notes") { Description = "What else there is to say.", HelpName = "TEXT" };
-        var command = new Command("answer", "Answer the question of a manual step.") { id, answer, step, question, value, couldNot, notes };
+        var answer = new Option<string?>("--answer", "-a")
+        {
+            Description = "Answer to submit (optional if there is only one choice)",
+            HelpName = "TEXT",
+        };
+        var step = new Option<int?>("--step", "-s") { Description = "Step number (default: the step that is waiting for an answer)", HelpName = "N" };
+        var question = new Option<long?>("--question") { Description = "Submit the answer only if this question is still open", HelpName = "ID" };
+        var value = new Option<string[]>("--value") { Description = "Value requested by the question (repeatable)", HelpName = "NAME=VALUE" };
+        var couldNot = new Option<string?>("--could-not") { Description = "Mark the step as failed, with this reason", HelpName = "TEXT" };
+        var notes = new Option<string?>("--notes") { Description = "Comment to record with the answer", HelpName = "TEXT" };
+        var command = new Command("answer", "Answer the question in a manual step") { id, answer, step, question, value, couldNot, notes };
         return command.Acting(context, "operator", async call =>
         {
             var values = (call.Value(value) ?? []).Select(Pair).ToList();
@@ -46,7 +50,7 @@ internal static class RunAnswer
     internal static bool Print(Printer printer, JsonElement session)
     {
         if (OpenQuestion(session) is not { } step) return false;
-        var (ask, what) = IsUndone(step) ? (step.At("rollback.ask"), "undoing step") : (step.At("ask"), "step");
+        var (ask, what) = IsUndone(step) ? (step.At("rollback.ask"), "rollback of step") : (step.At("ask"), "step");
         printer.Line($"--- {what} {step.Text("step_number")} asks{(ask.Text("by") is { Length: > 0 } by ? " " + by : "")}");
         printer.Block(ask.Text("text"));
         foreach (var value in ask.Items("values"))
@@ -83,9 +87,10 @@ internal static class RunAnswer
     }
 
     private static int Open(JsonElement session) =>
-        (int?)OpenQuestion(session)?.Number("step_number") ?? throw new CliFailureException($"run {session.Text("session_id")} asks nothing.");
+        (int?)OpenQuestion(session)?.Number("step_number") ?? throw new CliFailureException(
+            $"run {session.Text("session_id")} is not waiting for an answer.");
 
     private static (string Name, string Value) Pair(string text) => text.Split('=', 2) is [{ Length: > 0 } name, var value]
         ? (name, value)
-        : throw new CliFailureException($"'{text}' is not NAME=VALUE.", ExitCodes.Usage);
+        : throw new CliFailureException($"'{text}' must have the format NAME=VALUE.", ExitCodes.Usage);
 }

@@ -5,7 +5,7 @@ namespace Cavra.Actors.Cli.Runs;
 /// <summary><c>cavra run ...</c></summary>
 internal static class RunCommands
 {
-    internal static Command Create(CliContext context) => new("run", "Start, watch and steer runs of runbooks.")
+    internal static Command Create(CliContext context) => new("run", "Start, watch and manage runs")
     {
         RunStart.Create(context),
         RunPreview.Create(context),
@@ -24,7 +24,7 @@ internal static class RunCommands
         RunControl.Rollback(context),
     };
 
-    internal static Argument<long> Id() => new("ID") { Description = "The run's number." };
+    internal static Argument<long> Id() => new("ID") { Description = "Run ID" };
 
     internal static string Path(long id, string rest = "") => $"/api/v1/executions/{id}{rest}";
 }

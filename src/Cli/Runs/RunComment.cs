@@ -12,19 +12,19 @@ internal static class RunComment
         var id = RunCommands.Id();
         var text = new Argument<string?>("TEXT")
         {
-            Description = "What you have to say; without it the comments are listed.",
+            Description = "Comment text (omit to list comments)",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var withdraw = new Option<string?>("--withdraw")
         {
-            Description = "Withdraw this comment of yours: its text is removed.",
+            Description = "Withdraw one of your comments and remove its text",
             HelpName = "COMMENT",
         };
-        var command = new Command("comment", "Comment on a run, or list its comments.") { id, text, withdraw };
+        var command = new Command("comment", "Comment on a run or list its comments") { id, text, withdraw };
         command.Validators.Add(result =>
         {
             if (result.GetValue(text) is not null && result.GetValue(withdraw) is not null)
-                result.AddError("Give a TEXT or --withdraw, not both.");
+                result.AddError("Specify TEXT or --withdraw, not both.");
         });
         return command.Acting(context, "operator", async call =>
         {

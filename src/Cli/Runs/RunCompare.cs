@@ -11,9 +11,9 @@ internal static class RunCompare
 
     internal static Command Create(CliContext context)
     {
-        var first = new Argument<long>("A") { Description = "A run's number, for example of one that ended well." };
-        var second = new Argument<long>("B") { Description = "The other run's number." };
-        var command = new Command("compare", "Say what was different between two runs: inputs, the runbook, steps and what they printed.")
+        var first = new Argument<long>("A") { Description = "ID of the first run, such as a successful one" };
+        var second = new Argument<long>("B") { Description = "ID of the second run" };
+        var command = new Command("compare", "Compare the inputs, runbook, steps and output of two runs")
         {
             first,
             second,
@@ -34,7 +34,7 @@ internal static class RunCompare
         Text("--- runbook", difference.Text("source"));
         foreach (var output in difference.Items("outputs"))
         {
-            var cut = output.IsTrue("cut") ? $", of its first {RunComparison.MostOutput >> 10} KiB" : "";
+            var cut = output.IsTrue("cut") ? $" (first {RunComparison.MostOutput >> 10} KiB)" : "";
             Text($"--- output of step {output.Text("step_number")}{cut}", output.Text("difference"));
         }
 

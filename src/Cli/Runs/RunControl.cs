@@ -8,12 +8,13 @@ internal static class RunControl
 {
     internal static Command Pause(CliContext context)
     {
-        var afterHost = new Option<bool>("--after-host") { Description = "Where several steps are done for one host after the other: finish those of the running host." };
-        var now = new Option<bool>("--now") { Description = "End the running command too. Nothing is rolled back." };
+        var afterHost = new Option<bool>("--after-host") { Description = "In a rolling update, finish all steps on the current host before pausing" };
+        var now = new Option<bool>("--now") { Description = "Also stop the running command, without rolling back" };
         return Steering(
             context,
             "pause",
-            "Pause a run: at once when it waits, else after the running step. No further host begins. To go on: cavra run directive ID resume.",
+            "Pause a run\nA waiting run pauses immediately. Otherwise, the current step finishes without starting on more hosts. To continue, use "
+                + "cavra run directive ID resume.",
             [afterHost, now],
             call => json =>
             {
@@ -23,17 +24,17 @@ internal static class RunControl
     }
 
     internal static Command Cancel(CliContext context) =>
-        Steering(context, "cancel", "Cancel a run and end the step that runs.", [], _ => null);
+        Steering(context, "cancel", "Cancel a run and stop its current step", [], _ => null);
 
     internal static Command Directive(CliContext context)
     {
         var directive = new Argument<string>("DIRECTIVE")
         {
-            Description = "retry (run the failed or rejected step again, and steps that were undone; never a rollback), resume (with the next step), "
-                + "rollback (undo what ran, also after a rollback failed) or cancel.",
+            Description = "Action to take: retry (rerun the failed or rejected step and any rolled-back steps, but never a rollback), resume "
+                + "(continue with the next step), rollback (roll back the steps that ran, even after a failed rollback) or cancel",
         };
         directive.AcceptOnlyFromAmong("retry", "resume", "rollback", "cancel");
-        return Steering(context, "directive", "Tell a paused run how to go on.", [directive], call =>
+        return Steering(context, "directive", "Resume, retry, roll back or cancel a paused run", [directive], call =>
             json => json.WriteString("directive", call.Value(directive))
         );
     }
@@ -42,10 +43,10 @@ internal static class RunControl
     {
         var step = new Option<int?>("--step", "-s")
         {
-            Description = "Only this step; without it all steps that ran, in reverse order.",
+            Description = "Roll back only this step (default: all steps that ran, in reverse order)",
             HelpName = "N",
         };
-        return Steering(context, "rollback", "Roll back what a live run did.", [step], call => json =>
+        return Steering(context, "rollback", "Roll back the changes made by an active run", [step], call => json =>
         {
             if (call.Value(step) is { } number) json.WriteNumber("step_number", number);
         });
@@ -54,7 +55,12 @@ internal static class RunControl
     private static Command Steering(CliContext context, string verb, string description, Symbol[] own, Func<ApiCall, Action<Utf8JsonWriter>?> members)
     {
         var id = RunCommands.Id();
-        var reason = new Option<string>("--reason", "-r") { Description = "Why; kept in the run's history.", Required = true, HelpName = "TEXT" };
+        var reason = new Option<string>("--reason", "-r")
+        {
+            Description = "Reason, recorded in the run's history",
+            Required = true,
+            HelpName = "TEXT",
+        };
         var command = new Command(verb, description) { id };
         foreach (var symbol in own)
         {

@@ -13,14 +13,14 @@ internal static class RunFiles
     internal static Command Create(CliContext context)
     {
         var id = RunCommands.Id();
-        var names = new Argument<string[]>("NAME") { Description = "Only files of these names.", Arity = ArgumentArity.ZeroOrMore };
+        var names = new Argument<string[]>("NAME") { Description = "Artifact names (default: all)", Arity = ArgumentArity.ZeroOrMore };
         var to = new Option<DirectoryInfo?>("--to")
         {
-            Description = "Save them in this folder, those of hosts in one for each.",
+            Description = "Download the artifacts to this directory, with a subdirectory for each host",
             HelpName = "FOLDER",
         };
-        var host = new Option<string?>("--host") { Description = "Only files of this host.", HelpName = "NAME" };
-        var command = new Command("files", "List the files that a run's steps kept, or save them.") { id, names, to, host };
+        var host = new Option<string?>("--host") { Description = "Filter by host", HelpName = "NAME" };
+        var command = new Command("files", "List or download a run's artifacts") { id, names, to, host };
         return command.Acting(context, "viewer", async call =>
         {
             var list = await WholeList.Read(call, RunCommands.Path(call.Value(id), "/files?limit=200"));
@@ -31,14 +31,15 @@ internal static class RunFiles
                 .ToList();
             if (wanted.FirstOrDefault(name => files.TrueForAll(f => f.Text("name") != name)) is { } missing)
                 throw new CliFailureException(
-                    $"no_such_file: run {call.Value(id)} kept no {missing}. `{ThisCommand.Name} run files {call.Value(id)}` lists what it kept.");
+                    $"no_such_file: run {call.Value(id)} has no artifact {missing}. To list its artifacts, run `{ThisCommand.Name} run files "
+                        + $"{call.Value(id)}`.");
             if (call.Value(to) is { } folder)
                 return await SaveAll(call, call.Value(id), files, Path.GetFullPath(folder.ToString(), context.CurrentDirectory));
             if (call.Printer.Json) call.Printer.Document(list);
             else
                 call.Printer.Table(
                     files,
-                    "no step of this run kept a file",
+                    "this run has no artifacts",
                     new Column("STEP", "step_number"),
                     new Column("HOST", "host"),
                     new Column("NAME", "name"),
@@ -50,12 +51,12 @@ internal static class RunFiles
 
     private static async Task<int> SaveAll(ApiCall call, long run, List<JsonElement> files, string folder)
     {
-        if (files.Count == 0) throw new CliFailureException("no_such_file: no step of this run kept a file.");
+        if (files.Count == 0) throw new CliFailureException("no_such_file: this run has no artifacts.");
         foreach (var file in files)
         {
             var name = (file.Text("host") is { Length: > 0 } host ? host + "/" : "") + file.Text("name");
             // The API's word, and still a path on this machine.
-            if (!KeptFile.IsName(name)) throw new CliFailureException($"the API names a file {name}, which is no name for one here.");
+            if (!KeptFile.IsName(name)) throw new CliFailureException($"the server returned an invalid file name: {name}");
             var path = Path.Combine(folder, OperatingSystem.IsWindows() ? name.Replace(':', '_') : name);
             try
             {
@@ -76,7 +77,8 @@ internal static class RunFiles
     private static async Task Save(ApiCall call, long run, JsonElement file, string path)
     {
         var digest = file.Text("sha256");
-        var taken = new CliFailureException($"{path} exists and is another file. Nothing is overwritten; give another folder.", ExitCodes.Usage);
+        var taken = new CliFailureException(
+            $"{path} already exists with different content and was not overwritten. Choose another directory.", ExitCodes.Usage);
         if (File.Exists(path))
         {
             if (await DigestOf(path, call.Stop) != digest) throw taken;
@@ -98,7 +100,8 @@ internal static class RunFiles
         if (await DigestOf(part, call.Stop) != digest)
         {
             File.Delete(part);
-            throw new CliFailureException($"what came for {path} has another SHA-256 than the run's record says. Nothing was saved; try again.");
+            throw new CliFailureException(
+                $"the SHA-256 checksum of the download for {path} does not match the run's record. Nothing was saved; try again.");
         }
 
         if (!NewName.TryGive(part, path)) throw taken;

@@ -26,7 +26,7 @@ internal static class RunInputs
             var type = types?.GetValueOrDefault(input.Key);
             if (input.Count() > 1 && type != List)
                 throw new CliFailureException(
-                    $"input '{input.Key}' is given twice{(type is null ? "" : $", and takes one {type}")}.",
+                    $"input '{input.Key}' is specified more than once{(type is null ? "" : $", but accepts a single {type}")}.",
                     ExitCodes.Usage
                 );
             var (_, value, path) = input.First();
@@ -41,12 +41,12 @@ internal static class RunInputs
     private static (string Name, JsonElement Value, string? Path) Split(string text)
     {
         var equals = text.IndexOf('=', StringComparison.Ordinal);
-        if (equals < 1) throw new CliFailureException($"input '{text}' is not NAME=VALUE.", ExitCodes.Usage);
+        if (equals < 1) throw new CliFailureException($"input '{text}' must have the format NAME=VALUE.", ExitCodes.Usage);
         var raw = text[(equals + 1)..];
         if (text[equals - 1] == ':')
             return (
                 text[..(equals - 1)],
-                Json(raw) ?? throw new CliFailureException($"input '{text[..(equals - 1)]}': what follows := is not JSON.", ExitCodes.Usage),
+                Json(raw) ?? throw new CliFailureException($"input '{text[..(equals - 1)]}': the value after := is not valid JSON.", ExitCodes.Usage),
                 null
             );
         var scalar = Json(raw) is { ValueKind: JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False } value ? value : (JsonElement?)null;
@@ -68,7 +68,7 @@ internal static class RunInputs
                 throw new CliFailureException(
                     string.Create(
                         CultureInfo.InvariantCulture,
-                        $"file_too_large: {path} has {file.Length} bytes; an input takes at most {InputFile.MaxBytes}."
+                        $"file_too_large: {path} is {file.Length} bytes; the limit for a file input is {InputFile.MaxBytes}."
                     )
                 );
             using var body = new StreamContent(file) { Headers = { ContentType = new MediaTypeHeaderValue("application/octet-stream") } };

@@ -7,21 +7,29 @@ namespace Cavra.Actors.Cli.Runs;
 /// <summary><c>cavra run list</c></summary>
 internal static class RunList
 {
+    private const string States =
+        "queued, assigning_worker, waiting_for_approval, executing (running), paused, rollback (rolling back), completed, failed or cancelled";
+
     internal static Command Create(CliContext context)
     {
         var filters = new (Option<string?> Option, string Field)[]
         {
-            (new("--state") { Description = "Only runs in this state.", HelpName = "STATE" }, "state"),
-            (new("--ticket", "-t") { Description = "Only runs for this ticket.", HelpName = "ID" }, "ticket_id"),
-            (new("--environment") { Description = "Only runs in dev, staging or prod.", HelpName = "ENV" }, "environment"),
-            (new("--worker") { Description = "Only runs on this worker.", HelpName = "ID" }, "worker_id"),
-            (new("--requested-by") { Description = "Only runs that this subject started.", HelpName = "SUBJECT" }, "requested_by"),
-            (new("--host") { Description = "Only runs that did something on this host in the last 30 days.", HelpName = "NAME" }, "host"),
-            (new("--since") { Description = "Only runs made after this time (RFC 3339).", HelpName = "TIME" }, "since"),
-            (new("--cursor") { Description = "Go on where the last page ended.", HelpName = "CURSOR" }, "cursor"),
+            (new("--state") { Description = "Filter by state: " + States, HelpName = "STATE" }, "state"),
+            (new("--ticket", "-t") { Description = "Filter by ticket", HelpName = "ID" }, "ticket_id"),
+            (new("--environment") { Description = "Filter by environment: dev, staging or prod", HelpName = "ENV" }, "environment"),
+            (new("--worker") { Description = "Filter by worker", HelpName = "ID" }, "worker_id"),
+            (new("--requested-by") { Description = "Filter by who started the run", HelpName = "SUBJECT" }, "requested_by"),
+            (new("--host") { Description = "Show only runs that acted on this host in the last 30 days", HelpName = "NAME" }, "host"),
+            (new("--since") { Description = "Show only runs created after this time (RFC 3339)", HelpName = "TIME" }, "since"),
+            (new("--cursor") { Description = "Cursor for the next page of results", HelpName = "CURSOR" }, "cursor"),
         };
-        var limit = new Option<int>("--limit", "-n") { Description = "How many, 1 to 200.", DefaultValueFactory = _ => 50, HelpName = "N" };
-        var command = new Command("list", "List runs, newest first.") { limit };
+        var limit = new Option<int>("--limit", "-n")
+        {
+            Description = "Maximum number of runs to list, from 1 to 200",
+            DefaultValueFactory = _ => 50,
+            HelpName = "N",
+        };
+        var command = new Command("list", "List runs, newest first") { limit };
         foreach (var (option, _) in filters) command.Add(option);
         return command.Acting(context, "viewer", async call =>
         {
@@ -39,7 +47,7 @@ internal static class RunList
                 new Column("TICKET", "ticket_id"),
                 new Column("RUNBOOK", "runbook_id"),
                 new Column("PROFILE", "environment_profile"),
-                new Column("STATE", "state"),
+                new Column("STATE", run => StateNames.FormatRun(run.Text("state"))),
                 new Column("REASON", run => run.Text("reason") is { Length: > 0 } reason ? reason : run.CommandSummary("detail")),
                 new Column("STEP", "current_step"),
                 new Column("WORKER", "worker_id"),

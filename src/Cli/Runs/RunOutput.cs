@@ -15,21 +15,21 @@ internal static class RunOutput
         var id = RunCommands.Id();
         var step = new Option<int>("--step", "-s")
         {
-            Description = "The step's number.",
+            Description = "Step number",
             Required = true,
             HelpName = "N",
         };
         var stream = new Option<string>("--stream")
         {
-            Description = "Which stream.",
+            Description = "Output stream",
             DefaultValueFactory = _ => "all",
             HelpName = "stdout|stderr|all",
         };
         stream.AcceptOnlyFromAmong("stdout", "stderr", "all");
-        var host = new Option<string?>("--host") { Description = "Only what this host printed, for a step on hosts.", HelpName = "NAME" };
+        var host = new Option<string?>("--host") { Description = "Show only the output from this host", HelpName = "NAME" };
         var command = new Command(
             "output",
-            "Print what a step wrote (redacted). As stored when written to a file or pipe, control characters escaped on a terminal."
+            "Print a step's output, with secrets redacted\nControl characters are escaped on a terminal, but not in a file or pipe."
         )
         {
             id,
@@ -64,8 +64,8 @@ internal static class RunOutput
             }
 
             await context.Out.FlushAsync(call.Stop);
-            if (isCut) call.Printer.Remark($"step {call.Value(step)} wrote more than is kept: a part of its output is missing");
-            if (only is null && hosts > 1) call.Printer.Remark($"printed by {hosts} hosts, in the order in which it came; one host's alone: --host NAME");
+            if (isCut) call.Printer.Remark($"the output of step {call.Value(step)} exceeded the size limit and was truncated");
+            if (only is null && hosts > 1) call.Printer.Remark($"showing interleaved output from {hosts} hosts; to see one host, add --host NAME");
             return ExitCodes.Ok;
         });
     }

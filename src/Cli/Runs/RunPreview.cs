@@ -10,7 +10,7 @@ internal static class RunPreview
     internal static Command Create(CliContext context)
     {
         var request = new RunRequest();
-        var command = new Command("preview", "Show what would run, under which policy and with which approvals; nothing is created.");
+        var command = new Command("preview", "Preview a run's steps, policy decisions and approvals without starting it");
         request.AddTo(command);
         return command.Acting(context, "operator", async call =>
         {
@@ -27,7 +27,7 @@ internal static class RunPreview
             ("sandbox", Sandbox([.. plan.Items("steps").Where(s => !StepSheet.IsByHand(s))])),
             ("approvals", plan.Text("validation_mode")),
             ("can start", plan.Text("startable")),
-            ("no return", plan.Text("point_of_no_return") is { Length: > 0 } last ? $"after step {last} nothing brings it back" : ""));
+            ("rollback", plan.Text("point_of_no_return") is { Length: > 0 } last ? $"not possible after step {last}" : ""));
         foreach (var problem in plan.Items("problems"))
         {
             printer.Line(

@@ -12,46 +12,46 @@ internal sealed class RunRequest
 
     private readonly Argument<string?> _runbook = new("RUNBOOK")
     {
-        Description = "The runbook's id; without it, the one whose match rules fit the ticket.",
+        Description = "Runbook ID (default: the runbook that matches the ticket)",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
     private readonly Option<string?> _ticket = new("--ticket", "-t")
     {
-        Description = "The ticket, such as INC-1. A runbook in dev-flex runs without one, under a name of its own (ADHOC-...).",
+        Description = "Ticket ID, such as INC-1 (optional in dev-flex, which generates an ADHOC-... ID)",
         HelpName = "ID",
     };
 
     private readonly Option<string?> _profile = new("--profile", "-p")
     {
-        Description = "Environment profile; dev-flex when absent, or with a ticket alone that of the runbook's only environment.",
+        Description = "Environment profile (default: dev-flex, or inferred from the runbook that matches the ticket)",
         HelpName = "PROFILE",
     };
     private readonly Option<string?> _mode = new("--mode", "-m")
     {
-        Description = "Validation mode; policy's default for the environment when not given. once: one decision covers all steps.",
+        Description = "Approval mode; with once, a single approval covers all steps (default: set by the policy)",
         HelpName = "MODE",
     };
 
     private readonly Option<string?> _emergency = new("--emergency")
     {
-        Description = "Why you make this change alone, while you are on call: nobody is asked before, others are told, and it is reviewed.",
+        Description = "Reason for an emergency change while you are on call. Skips approval, notifies others and requires a review afterwards.",
         HelpName = "REASON",
     };
 
     private readonly Option<string[]> _input = new("--input", "-i")
     {
-        Description = "An input, NAME=VALUE; repeat for more, also for the items of a list. NAME=@PATH sends a file, where the runbook takes one. "
-            + "A value that is a JSON number, true or false is sent as such; NAME:=JSON sends any JSON.",
+        Description = "Runbook input (repeatable, including for list items). Numbers, true and false are sent as JSON values. Use NAME=@PATH for a "
+            + "file and NAME:=JSON for any JSON value.",
         AllowMultipleArgumentsPerToken = true,
         HelpName = "NAME=VALUE",
     };
 
     private readonly (Option<string?> Option, string Field)[] _purpose =
     [
-        (new("--reason") { Description = "Why; approvers see it.", HelpName = "TEXT" }, "reason"),
-        (new("--expected-outcome") { Description = "What the run is expected to bring; approvers see it.", HelpName = "TEXT" }, "expected_outcome"),
-        (new("--security-effect") { Description = "What it means for security; approvers see it.", HelpName = "TEXT" }, "security_effect"),
+        (new("--reason") { Description = "Reason for the run, shown to approvers", HelpName = "TEXT" }, "reason"),
+        (new("--expected-outcome") { Description = "Expected outcome, shown to approvers", HelpName = "TEXT" }, "expected_outcome"),
+        (new("--security-effect") { Description = "Security impact, shown to approvers", HelpName = "TEXT" }, "security_effect"),
     ];
 
     internal RunRequest()
@@ -121,9 +121,9 @@ internal sealed class RunRequest
     private string AdHocTicket(ApiCall call)
     {
         if (call.Value(_profile) is not (null or DevFlex))
-            throw new CliFailureException($"--ticket is required for {call.Value(_profile)}; only {DevFlex} runs without one.", ExitCodes.Usage);
+            throw new CliFailureException($"--ticket is required for {call.Value(_profile)}; it is optional only for {DevFlex}.", ExitCodes.Usage);
         if (call.Value(_runbook) is not { Length: > 0 })
-            throw new CliFailureException("name a runbook, or a --ticket that a runbook's match rules fit.", ExitCodes.Usage);
+            throw new CliFailureException("specify a runbook, or a --ticket that matches one.", ExitCodes.Usage);
         return "ADHOC-" + Guid.NewGuid().ToString("N")[..8];
     }
 }

@@ -18,9 +18,9 @@ internal static class RunShow
     internal static Command Create(CliContext context)
     {
         var id = RunCommands.Id();
-        var at = new Option<long?>("--at") { Description = "As it was after this event.", HelpName = "EVENT" };
+        var at = new Option<long?>("--at") { Description = "Show the run as it was after this event", HelpName = "EVENT" };
         var exitStatus = RunWatch.ExitStatus();
-        var command = new Command("show", "Show a run: its steps, approvals and the ends of its outputs.") { id, at, exitStatus };
+        var command = new Command("show", "Show a run's steps, approvals and recent output") { id, at, exitStatus };
         return command.Acting(context, "viewer", async call =>
         {
             var session = await call.Api.GetAsync(RunCommands.Path(call.Value(id), call.Value(at) is { } seq ? $"?at={seq}" : ""), call.Stop);
@@ -36,8 +36,8 @@ internal static class RunShow
             ("run", session.Text("session_id")),
             ("ticket", session.Text("ticket_id")),
             ("runbook", $"{session.Text("runbook_id")} version {session.Text("runbook_version")}"),
-            ("state", State(session) + By(session)),
-            ("waits for", AwaitsPeople(session) ? "people; other runs have its place on the worker meanwhile" : ""),
+            ("state", State(session, StateNames.FormatRun) + By(session)),
+            ("waiting for", AwaitsPeople(session) ? "a person; other runs can use its worker slot in the meantime" : ""),
             ("profile", $"{session.Text("environment_profile")}, approvals {session.Text("validation_mode")}"),
             ("worker", session.Text("worker_id")),
             ("by", session.Text("requested_by")),
@@ -53,18 +53,19 @@ internal static class RunShow
         StepSheet.Table(
             printer,
             session,
-            new Column("STATE", State),
+            new Column("STATE", step => State(step, StateNames.FormatStep)),
             new Column("EXIT", "exit_code"),
             new Column("MS", "execution_ms"),
-            new Column("BLAST", "blast_radius"));
+            new Column("BLAST RADIUS", "blast_radius"));
         foreach (var step in session.Items("steps").Where(s => s.Text("detail").Length > 0 || s.Items("fields").Any()))
         {
-            printer.Line($"step {step.Text("step_number")} {step.Text("state")}{(step.Text("detail") is { Length: > 0 } detail ? ": " + detail : "")}");
+            printer.Line($"step {step.Text("step_number")} {StateNames.FormatStep(step.Text("state"))}"
+                + (step.Text("detail") is { Length: > 0 } detail ? ": " + detail : ""));
             StepSheet.Fields(printer, step);
         }
 
         foreach (var step in session.Items("steps").Where(s => s.Text("rollback.state") == "failed"))
-            printer.Line($"step {step.Text("step_number")} was not undone: its rollback {Failure(step.At("rollback"))}");
+            printer.Line($"step {step.Text("step_number")} was not rolled back: its rollback {Failure(step.At("rollback"))}");
         foreach (var line in LeaseList.DescribeGaps(session)) printer.Line(line);
         var isLong = session.Items("steps").Skip(StepSheet.MostShown).Any();
         foreach (var step in session.Items("steps").Where(s => isLong ? s.Items("hosts").Any(HostResult.HasFailed) : SaysMoreByHost(s)))
@@ -77,11 +78,13 @@ internal static class RunShow
             var onHosts = session.Items("steps").Where(s => s.Items("hosts").Skip(1).Any()).Select(s => s.Text("step_number")).ToHashSet();
             var all = outputs.EnumerateObject().ToList();
             if (all.Count > MostOutputs)
-                printer.Line($"--- the outputs of the last {MostOutputs} of {all.Count} steps; others: {ThisCommand.Name} run output {session.Text("session_id")} --step N");
+                printer.Line($"--- showing output for the last {MostOutputs} of {all.Count} steps; for other steps: {ThisCommand.Name} run output "
+                    + $"{session.Text("session_id")} --step N");
             foreach (var step in all.TakeLast(MostOutputs))
             {
                 Output(printer, step.Name, step.Value, onHosts.Contains(step.Name)
-                    ? $", of all hosts as it came; one host's: {ThisCommand.Name} run output {session.Text("session_id")} --step {step.Name} --host NAME"
+                    ? $", all hosts interleaved; for one host: {ThisCommand.Name} run output {session.Text("session_id")} --step {step.Name} --host "
+                        + "NAME"
                     : "");
             }
         }
@@ -96,7 +99,7 @@ internal static class RunShow
         const int Most = 5;
         var kinds = facts.Items("hosts").Select(alike => $"{string.Join(' ', alike.At("labels").EnumerateObject()
             .Select(l => $"{l.Name}={ShellQuoting.Quote(l.Value.GetString()!)}"))} on {alike.Items("names").Count()}").ToList();
-        return string.Join("; ", kinds.Take(Most)) + (kinds.Count > Most ? $"; and {kinds.Count - Most} more, with -o json" : "");
+        return string.Join("; ", kinds.Take(Most)) + (kinds.Count > Most ? $"; and {kinds.Count - Most} more (use -o json to see all)" : "");
     }
 
     /// <summary>Who paused or cancelled it.</summary>
@@ -104,17 +107,18 @@ internal static class RunShow
         session.Text("state") is "paused" or "cancelled" && session.Text("stopped_by") is { Length: > 0 } by ? " by " + by : "";
 
     private static string Stopping(JsonElement session) => session.Text("stopping.effect") is { Length: > 0 } effect
-        ? effect + (session.Text("stopped_by") is { Length: > 0 } by ? $"; asked by {by}" : "") + $": {session.Text("stopping.reason")}"
+        ? effect + (session.Text("stopped_by") is { Length: > 0 } by ? $"; requested by {by}" : "") + $": {session.Text("stopping.reason")}"
         : "";
 
     /// <summary>Whether only a person can make the run go on.</summary>
     internal static bool AwaitsPeople(JsonElement session) => session.Text("state") is "waiting_for_approval" or "paused";
 
     /// <summary>The state of a run or a step, with the reason.</summary>
-    private static string State(JsonElement of) => of.Text("reason") is { Length: > 0 } reason ? $"{of.Text("state")} ({reason})" : of.Text("state");
+    private static string State(JsonElement of, Func<string, string> format) =>
+        format(of.Text("state")) + (of.Text("reason") is { Length: > 0 } reason ? $" ({reason})" : "");
 
     private static string Failure(JsonElement rollback) => rollback.Text("outcome") == "unknown"
-        ? "was cut off, and how much of it ran is unknown"
+        ? "was interrupted and may have run only partially"
         : rollback.Text("exit_code") is { Length: > 0 } code ? $"failed with exit code {code}" : "failed";
 
     /// <summary>Of one host the step itself says all, unless something went wrong there.</summary>
@@ -125,8 +129,8 @@ internal static class RunShow
     {
         var isLong = step.Items("hosts").Skip(MostHosts).Any();
         var hosts = step.Items("hosts").ToLookup(h => !isLong || HostResult.HasFailed(h) || h.Text("state") == "running" || h.Text("detail").Length > 0);
-        var rest = hosts[false].CountBy(h => h.Text("state")).Select(s => $"{s.Value} {s.Key.Replace('_', ' ')}").ToList();
-        printer.Line($"--- step {step.Text("step_number")} by host{(rest.Count == 0 ? "" : $": {string.Join(", ", rest)}; -o json names them")}");
+        var rest = hosts[false].CountBy(h => h.Text("state")).Select(s => $"{s.Value} {StateNames.FormatStep(s.Key)}").ToList();
+        printer.Line($"--- step {step.Text("step_number")} by host{(rest.Count == 0 ? "" : $": {string.Join(", ", rest)}; use -o json to list them")}");
         if (!hosts[true].Any()) return;
         printer.Table(
             hosts[true],
@@ -143,11 +147,12 @@ internal static class RunShow
         var steps = approval.Steps();
         var votes = string.Join("; ", approval.Items("votes").Select(v => Vote(approval.Text("quorum"), v)));
         printer.Line(
-            $"approval {approval.Text("approval_id")} of step {steps}: {approval.Text("state")}, needs {approval.Text("quorum")}{(votes.Length > 0 ? "; " + votes : "")}"
+            $"approval {approval.Text("approval_id")} of step {steps}: {approval.Text("state")}, requires {approval.Text("quorum")}{(votes.Length > 0 ? "; " + votes : "")}"
         );
         if (approval.Text("state") is "pending" or "notified")
             printer.Line(
-                $"  decide it with: {ThisCommand.Name} approve {session.Text("session_id")} --step {steps.Split(',', ' ')[0]}   (until {approval.Time("expires_at")})"
+                $"  approve it with: {ThisCommand.Name} approve {session.Text("session_id")} --step {steps.Split(',', ' ')[0]}   (expires "
+                    + $"{approval.Time("expires_at")})"
             );
     }
 
@@ -164,7 +169,7 @@ internal static class RunShow
         {
             var text = output.Text(field).TrimEnd('\n');
             if (text.Length == 0) continue;
-            printer.Line($"--- step {step} {name}, its end{(output.IsTrue("truncated") ? " (cut at the limit)" : "")}{whose}");
+            printer.Line($"--- step {step} {name}, last lines{(output.IsTrue("truncated") ? " (truncated at the size limit)" : "")}{whose}");
             foreach (var line in text.Split('\n')) printer.Line(line.TrimEnd('\r'));
         }
     }

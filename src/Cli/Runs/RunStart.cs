@@ -12,12 +12,12 @@ internal static class RunStart
         var request = new RunRequest();
         var key = new Option<string?>("--idempotency-key")
         {
-            Description = "Starting again with the same key answers with the same run.",
+            Description = "Key that makes retries safe: repeating the request returns the same run",
             HelpName = "KEY",
         };
-        var watch = new Option<bool>("--watch", "-w") { Description = "Follow the run until it ends; Ctrl-C stops the watching, not the run." };
+        var watch = new Option<bool>("--watch", "-w") { Description = "Watch the run until it finishes (Ctrl-C stops watching, not the run)" };
         var exitStatus = RunWatch.ExitStatus();
-        var command = new Command("start", "Start a run of a runbook against a ticket.");
+        var command = new Command("start", "Start a run");
         request.AddTo(command);
         command.Add(key);
         command.Add(watch);
@@ -25,7 +25,7 @@ internal static class RunStart
         return command.Acting(context, "operator", async call =>
         {
             var session = await Start(call, request, call.Value(key) ?? NewKey());
-            var id = session.Number("session_id") ?? throw new CliFailureException("the API's answer has no session_id.");
+            var id = session.Number("session_id") ?? throw new CliFailureException("the server's response has no session_id.");
             // Watched, the JSON form is one event per line and nothing else.
             if (call.Value(watch) || call.Value(exitStatus))
             {
@@ -37,7 +37,7 @@ internal static class RunStart
             }
             if (call.Printer.WroteJson(session)) return ExitCodes.Ok;
             RunShow.Print(call.Printer, session);
-            call.Printer.Remark($"follow it with: {call.Context.CommandName} run watch {id}");
+            call.Printer.Remark($"watch it with: {call.Context.CommandName} run watch {id}");
             return ExitCodes.Ok;
         });
     }
@@ -52,7 +52,8 @@ internal static class RunStart
         catch (NoVerdictException e)
         {
             throw new CliFailureException(
-                $"{e.Message}\n  The run may have started all the same, or start yet. `{ThisCommand.Name} run list` shows it; to start it safely again, add --idempotency-key {key}"
+                $"{e.Message}\n  The run may have started anyway, or may still start. Check with `{ThisCommand.Name} run list`. To retry safely, add "
+                    + $"--idempotency-key {key}"
             );
         }
     }

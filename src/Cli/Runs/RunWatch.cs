@@ -12,10 +12,10 @@ internal static class RunWatch
     {
         var id = RunCommands.Id();
         var exitStatus = ExitStatus();
-        var since = new Option<long>("--since") { Description = "Only events after this one.", HelpName = "EVENT" };
+        var since = new Option<long>("--since") { Description = "Show only events after this event ID", HelpName = "EVENT" };
         var command = new Command(
             "watch",
-            "Follow a run live until it ends; Ctrl-C stops the watching, not the run. With -o json one event per line."
+            "Watch a run until it finishes\nCtrl-C stops watching, not the run. With -o json, prints one event per line."
         )
         {
             id,
@@ -26,7 +26,7 @@ internal static class RunWatch
     }
 
     internal static Option<bool> ExitStatus() =>
-        new("--exit-status") { Description = "Exit with the run's outcome; the watch also ends when the run pauses. " + ExitCodes.Help };
+        new("--exit-status") { Description = "Exit with the run's status, and stop watching if the run pauses. " + ExitCodes.Help };
 
     internal static async Task<int> FollowAsync(ApiCall call, long id, bool exitStatus, long since = 0)
     {
@@ -41,7 +41,9 @@ internal static class RunWatch
         catch (OperationCanceledException) when (call.Stop.IsCancellationRequested)
         {
             await view.CloseAsync();
-            call.Printer.Remark($"stopped watching; run {id} goes on. Again: {ThisCommand.Name} run watch {id}   End it: {ThisCommand.Name} run cancel {id} --reason ...");
+            call.Printer.Remark(
+                $"stopped watching; run {id} is still active. Watch again: {ThisCommand.Name} run watch {id}   Cancel: {ThisCommand.Name} run cancel "
+                    + $"{id} --reason ...");
             return exitStatus ? ExitCodes.GoesOn : ExitCodes.Ok;
         }
         await view.CloseAsync();

@@ -10,7 +10,7 @@ internal static class RunWhy
     internal static Command Create(CliContext context)
     {
         var id = RunCommands.Id();
-        var command = new Command("why", "Say why a run does not move: its place in the queue, what each worker lacks, locks and open approvals.")
+        var command = new Command("why", "Explain why a run is blocked: queue position, workers, locks and approvals")
         {
             id,
         };
@@ -28,19 +28,19 @@ internal static class RunWhy
     private static void Print(Printer printer, JsonElement why)
     {
         printer.Facts(
-            ("state", why.Text("state")),
+            ("state", StateNames.FormatRun(why.Text("state"))),
             ("waiting for", (RunShow.AwaitsPeople(why) ? "people: " : "") + why.Text("waiting_for")),
             ("queue position", why.Text("queue_position")),
-            ("next try", why.Time("next_try_at")),
+            ("next attempt", why.Time("next_try_at")),
             ("approvals", why.Text("approvals")));
-        foreach (var held in why.Items("locks")) printer.Line($"{held.Text("target")} is held by run {held.Text("held_by_session")}");
+        foreach (var held in why.Items("locks")) printer.Line($"{held.Text("target")} is locked by run {held.Text("held_by_session")}");
         if (!why.Items("workers").Any()) return;
         printer.Table(
             why.Items("workers"),
             "",
             new Column("WORKER", "worker_id"),
-            new Column("STATE", "state"),
-            new Column("FITS", "fits"),
+            new Column("STATE", worker => StateNames.FormatWorker(worker.Text("state"))),
+            new Column("ELIGIBLE", "fits"),
             new Column("RULE", "rule"),
             new Column("DETAIL", "detail"));
     }

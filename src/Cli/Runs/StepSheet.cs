@@ -22,7 +22,7 @@ internal static class StepSheet
             shown,
             "no steps",
             [new("STEP", "step_number"), new("PHASE", "phase"), new("NAME", "name"), .. own, new("COMMAND", Command)]);
-        if (shown.Count < steps.Count) printer.Line($"{shown.Count} of {steps.Count} steps; -o json has all.");
+        if (shown.Count < steps.Count) printer.Line($"Showing {shown.Count} of {steps.Count} steps. Use -o json to see all.");
     }
 
     /// <summary>A step whose state differs from that of the step before or behind it, and every one that failed.</summary>
@@ -33,7 +33,7 @@ internal static class StepSheet
     /// <summary>What people agree to beside the step's command: the way back, and all that it can reach.</summary>
     internal static void Print(Printer printer, JsonElement step)
     {
-        Fact(printer, "undo", step.IsTrue("irreversible") ? "nothing brings it back" : step.Command("rollback.command") + AsAnother(step));
+        Fact(printer, "rollback", step.IsTrue("irreversible") ? "none (irreversible)" : step.Command("rollback.command") + AsAnother(step));
         Fact(printer, "skipped", step.Text("omitted"));
         Fact(printer, "when", step.Text("when"));
         Fact(printer, "needs", step.Text("needs"));
@@ -84,7 +84,7 @@ internal static class StepSheet
         if (hosts.Count == 0) return step.ValueKind != JsonValueKind.Object || IsByHand(step) ? "" : step.Text("connector") switch
         {
             "" or "command" => "in a sandbox on the worker",
-            "host" => "the worker's own machine, read-only",
+            "host" => "on the worker's own machine, read-only",
             _ => "",
         };
         return $"{OnHosts(step, hosts)}, without a sandbox";
@@ -94,17 +94,17 @@ internal static class StepSheet
     {
         if (hosts.Count == 1) return $"on {hosts[0]}";
         var canary = step.Number("rollout.canary") is > 0 and var first ? $", {first} first" : "";
-        var stop = step.Number("rollout.stop_after") is { } after && after < hosts.Count ? $", none after {after} failed" : "";
+        var stop = step.Number("rollout.stop_after") is { } after && after < hosts.Count ? $", stopping after {after} failed" : "";
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"on {hosts.Count} hosts, {step.Number("rollout.at_once") ?? 1} at once{canary}{stop}: {RangeText.Of(hosts)}"
+            $"on {hosts.Count} hosts, {step.Number("rollout.at_once") ?? 1} at a time{canary}{stop}: {RangeText.Of(hosts)}"
         );
     }
 
     private static string AsAnother(JsonElement step)
     {
         var (own, back) = (Account(step), step.Text("rollback.become"));
-        return own == back || step.Command("rollback.command").Length == 0 ? "" : $" (as {(back.Length > 0 ? back : "the account that logs in")})";
+        return own == back || step.Command("rollback.command").Length == 0 ? "" : $" (as {(back.Length > 0 ? back : "the login user")})";
     }
 
     // A script's lines stand under each other; nothing is cut.
@@ -122,7 +122,7 @@ internal static class StepSheet
     {
         if (budget.Number("max") is not { } max || budget.Number("per_seconds") is not { } seconds) return "";
         var used = budget.Items("used").Select(u => u.Number("count") ?? 0).DefaultIfEmpty().Max();
-        var rest = budget.IsTrue("exhausted") ? ", so a person is asked first" : "";
-        return string.Create(CultureInfo.InvariantCulture, $" ({used} of {max} actions within {TimeSpan.FromSeconds(seconds):c} used{rest})");
+        var rest = budget.IsTrue("exhausted") ? ", so approval is required" : "";
+        return string.Create(CultureInfo.InvariantCulture, $" ({used} of {max} actions used in the last {TimeSpan.FromSeconds(seconds):c}{rest})");
     }
 }

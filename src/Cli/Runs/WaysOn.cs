@@ -11,10 +11,10 @@ internal static class WaysOn
         if (session.Text("state") != "paused") return [];
         var id = session.Text("session_id");
         if (RunAnswer.OpenQuestion(session) is { } step)
-            return [$"go on with: {RunAnswer.FormatCommand(session, step)}   # its question: {ThisCommand.Name} run show {id}"];
+            return [$"to continue: {RunAnswer.FormatCommand(session, step)}   # to see the question: {ThisCommand.Name} run show {id}"];
         var choices = session.Items("directives").Select(d =>
             $"  {ThisCommand.Name} run directive {id} {d.Text("directive"),-8} --reason TEXT   # {d.Text("effect")}").ToList();
         // A host of an earlier release does not say what it accepts.
-        return choices.Count == 0 ? [$"how to go on: {ThisCommand.Name} run directive --help"] : ["go on with one of:", .. choices];
+        return choices.Count == 0 ? [$"to see how to continue: {ThisCommand.Name} run directive --help"] : ["to continue, run one of:", .. choices];
     }
 }

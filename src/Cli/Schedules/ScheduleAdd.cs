@@ -11,34 +11,34 @@ internal static class ScheduleAdd
     {
         var name = ScheduleCommands.Kind.Name();
         var rule = new ScheduleRule();
-        var runbook = new Option<string>("--runbook") { Description = "The runbook that it starts.", Required = true, HelpName = "ID" };
-        var ticket = new Option<string?>("--ticket", "-t") { Description = "The ticket of its runs; SCHEDULE-NAME when not given.", HelpName = "ID" };
+        var runbook = new Option<string>("--runbook") { Description = "Runbook to start", Required = true, HelpName = "ID" };
+        var ticket = new Option<string?>("--ticket", "-t") { Description = "Ticket ID for the runs (default: SCHEDULE-NAME)", HelpName = "ID" };
         var profile = new Option<string?>("--profile", "-p")
         {
-            Description = "Environment profile; the strictest of the runbook's only environment when not given.",
+            Description = "Environment profile (default: the strictest profile, if the runbook has only one environment)",
             HelpName = "PROFILE",
         };
-        var mode = new Option<string?>("--mode", "-m") { Description = "Validation mode; policy's default when not given.", HelpName = "MODE" };
+        var mode = new Option<string?>("--mode", "-m") { Description = "Approval mode (default: set by the policy)", HelpName = "MODE" };
         var inputs = new Option<string[]>("--input", "-i")
         {
-            Description = "An input, as for cavra run start. May be repeated.",
+            Description = "Runbook input, as in cavra run start (repeatable)",
             HelpName = "NAME=VALUE",
         };
-        var reason = new Option<string?>("--reason") { Description = "Why it runs; approvers see it.", HelpName = "TEXT" };
+        var reason = new Option<string?>("--reason") { Description = "Reason for the runs, shown to approvers", HelpName = "TEXT" };
         var catchUp = new Option<string?>("--catch-up")
         {
-            Description = "What becomes of dates that passed while no host ran.",
+            Description = "How to handle runs missed while the server was down",
             HelpName = "skip|once",
         };
         catchUp.AcceptOnlyFromAmong("skip", "once");
         var lateness = new Option<string?>("--max-lateness")
         {
-            Description = "With --catch-up once: how late the run may be; 1d when not given.",
+            Description = "Maximum delay for a missed run with --catch-up once (default: 1d)",
             HelpName = "2h",
         };
-        var reads = new Option<bool>("--only-reads") { Description = "Run only its steps that read: a check that the runbook still fits." };
-        var replace = new Option<bool>("--replace") { Description = "Replace the schedule if there is one with this name." };
-        var command = new Command("add", "Add a schedule.") { name, runbook, ticket, profile, mode, inputs, reason };
+        var reads = new Option<bool>("--only-reads") { Description = "Run only the read-only steps, to check that the runbook still works" };
+        var replace = new Option<bool>("--replace") { Description = "Replace an existing schedule with this name" };
+        var command = new Command("add", "Add a schedule") { name, runbook, ticket, profile, mode, inputs, reason };
         rule.AddTo(command);
         foreach (var option in (Option[])[reads, catchUp, lateness, replace]) command.Add(option);
         return command.Acting(context, "operator", async call =>

@@ -9,16 +9,16 @@ internal static class ScheduleCommands
 {
     internal static readonly NamedKind Kind = new("/api/v1/schedules", "schedule");
 
-    internal static Command Create(CliContext context) => new("schedule", "Start runbooks again and again, by the clock.")
+    internal static Command Create(CliContext context) => new("schedule", "Manage scheduled runs")
     {
         ScheduleAdd.Create(context),
         List(context),
         Show(context),
         Next(context),
         Run(context),
-        Change(context, "pause", "Start nothing more until it is resumed.", needsReason: true),
-        Change(context, "resume", "Start again, from the next date on.", needsReason: false),
-        Kind.Remove(context, "operator", "Remove a schedule with its history; its runs go on."),
+        Change(context, "pause", "Pause a schedule", needsReason: true),
+        Change(context, "resume", "Resume a schedule at its next run time", needsReason: false),
+        Kind.Remove(context, "operator", "Remove a schedule and its history without stopping its runs"),
     };
 
     /// <summary>Prints a schedule with its next dates, or the document.</summary>
@@ -26,20 +26,20 @@ internal static class ScheduleCommands
     {
         call.Printer.Facts(
             ("schedule", schedule.Text("name")), ("runbook", schedule.Text("runbook_id")),
-            ("steps", schedule.Text("only_reads") == "true" ? "only those that read" : ""), ("ticket", schedule.Text("ticket_id")),
+            ("steps", schedule.Text("only_reads") == "true" ? "read-only steps only" : ""), ("ticket", schedule.Text("ticket_id")),
             ("dates", Rule(schedule)), ("quiet", string.Join(", ", schedule.Items("quiet").Select(JsonRead.Shown))),
             ("catch up", schedule.Text("catch_up")), ("state", State(schedule)),
-            ("owner", schedule.Text("owner")), ("changed", $"{schedule.Time("updated_at")} by {schedule.Text("updated_by")}"));
+            ("owner", schedule.Text("owner")), ("updated", $"{schedule.Time("updated_at")} by {schedule.Text("updated_by")}"));
         Dates(call, schedule);
     });
 
     private static Command List(CliContext context) => Kind.List(
         context,
-        "List the tenant's schedules.",
+        "List schedules",
         $"no schedules; add one with: {ThisCommand.Name} schedule add NAME --runbook ID --cron '0 3 * * *'",
         new Column("SCHEDULE", "name"),
         new Column("RUNBOOK", "runbook_id"),
-        new Column("DATES", Rule),
+        new Column("WHEN", Rule),
         new Column("NEXT", s => s.Items("next").Select(d => d.Text("local")).FirstOrDefault() ?? ""),
         new Column("LAST RUN", s => s.At("last_run") is { ValueKind: JsonValueKind.Object } run ? Result(run) : ""),
         new Column("STATE", State));
@@ -47,7 +47,7 @@ internal static class ScheduleCommands
     private static Command Show(CliContext context)
     {
         var name = Kind.Name();
-        return new Command("show", "Show a schedule with its next dates and its history.") { name }.Acting(context, "viewer", async call =>
+        return new Command("show", "Show a schedule with its next run times and history") { name }.Acting(context, "viewer", async call =>
         {
             Print(call, await call.Api.GetAsync(Kind.Path(call.Value(name)), call.Stop));
             if (call.Printer.Json) return ExitCodes.Ok;
@@ -56,11 +56,11 @@ internal static class ScheduleCommands
             call.Printer.Table(
                 runs.Items("items"),
                 "no runs yet",
-                new Column("DATE", r => r.Text("due_at").Length > 0 ? r.Time("due_at") : $"{r.Time("at")} by {r.Text("by")}"),
-                new Column("DATES", "count"),
+                new Column("DUE", r => r.Text("due_at").Length > 0 ? r.Time("due_at") : $"{r.Time("at")} by {r.Text("by")}"),
+                new Column("COUNT", "count"),
                 new Column("RUN", "session_id"),
                 new Column("RESULT", Result),
-                new Column("WHY", "detail"));
+                new Column("DETAIL", "detail"));
             return ExitCodes.Ok;
         });
     }
@@ -70,7 +70,7 @@ internal static class ScheduleCommands
         var name = Kind.Name();
         name.Arity = ArgumentArity.ZeroOrOne;
         var rule = new ScheduleRule();
-        var command = new Command("next", "Show the next ten dates of a schedule, or of a rule before it is stored.") { name };
+        var command = new Command("next", "Show the next ten run times for a schedule or an unsaved rule") { name };
         rule.AddTo(command);
         return command.Acting(context, "operator", async call =>
         {
@@ -84,7 +84,7 @@ internal static class ScheduleCommands
     private static Command Run(CliContext context)
     {
         var name = Kind.Name();
-        var command = new Command("run", "Start a run now, in your name; also while the schedule is paused.") { name };
+        var command = new Command("run", "Start a scheduled run now under your identity, even if the schedule is paused") { name };
         return command.Acting(context, "operator", async call =>
         {
             var run = await call.Api.PostAsync(Kind.Path(call.Value(name)) + "/run", static _ => { }, Guid.NewGuid().ToString("N"), call.Stop);
@@ -95,7 +95,7 @@ internal static class ScheduleCommands
     private static Command Change(CliContext context, string verb, string description, bool needsReason)
     {
         var name = Kind.Name();
-        var reason = new Option<string>("--reason") { Description = "Why.", Required = needsReason, HelpName = "TEXT" };
+        var reason = new Option<string>("--reason") { Description = "Reason for the change", Required = needsReason, HelpName = "TEXT" };
         var command = new Command(verb, description) { name };
         if (needsReason) command.Add(reason);
         return command.Acting(context, "operator", async call =>
@@ -114,19 +114,19 @@ internal static class ScheduleCommands
         schedule.Text("every") is { Length: > 0 } every ? "every " + every : $"{schedule.Text("cron")}{Days(schedule)} {schedule.Text("time_zone")}";
 
     // A crontab would mean more days.
-    private static string Days(JsonElement schedule) => schedule.Text("cron_days") == "both" ? " (only days that are both)" : "";
+    private static string Days(JsonElement schedule) => schedule.Text("cron_days") == "both" ? " (day of month and day of week must both match)" : "";
 
     private static string State(JsonElement schedule)
     {
         if (schedule.At("paused") is { ValueKind: JsonValueKind.Object } paused) return $"paused by {paused.Text("by")}: {paused.Text("reason")}";
-        return schedule.Text("refused_in_a_row") is { Length: > 0 } refused && refused != "0" ? $"refused {refused} times in a row" : "active";
+        return schedule.Text("refused_in_a_row") is { Length: > 0 } refused && refused != "0" ? $"rejected {refused} times in a row" : "active";
     }
 
     // A started run is known by how it stands now.
     private static string Result(JsonElement run) => run.Text("outcome") switch
     {
-        "started" => run.Text("state") is { Length: > 0 } state ? state : "started",
-        "refused" => $"refused: {run.Text("code")}",
+        "started" => run.Text("state") is { Length: > 0 } state ? StateNames.FormatRun(state) : "started",
+        "refused" => $"rejected: {run.Text("code")}",
         _ => run.Text("code"),
     };
 }

@@ -8,30 +8,30 @@ internal sealed class ScheduleRule
 {
     private readonly Option<string?> _cron = new("--cron")
     {
-        Description = "The dates: minute, hour, day of month, month, day of week; with six fields the second first.",
+        Description = "Cron expression: minute, hour, day of month, month and day of week, with an optional leading seconds field",
         HelpName = "'0 3 * * *'",
     };
 
     private readonly Option<string?> _days = new("--cron-days")
     {
-        Description = "With a day of month and a day of week in --cron: whether either counts, as in a crontab, or only days that are both.",
+        Description = "Whether either (as in crontab) or both of the day-of-month and day-of-week fields must match",
         HelpName = "either|both",
     };
 
-    private readonly Option<string?> _every = new("--every") { Description = "Instead of --cron: the time between two runs.", HelpName = "15m" };
+    private readonly Option<string?> _every = new("--every") { Description = "Interval between runs, instead of --cron", HelpName = "15m" };
     private readonly Option<string?> _zone = new("--zone")
     {
-        Description = "Time zone of --cron and --quiet; UTC when not given.",
+        Description = "Time zone for --cron and --quiet (default: UTC)",
         HelpName = "Europe/Berlin",
     };
 
     private readonly Option<string[]> _quiet = new("--quiet")
     {
-        Description = "When nothing is started: sat-sun, 'mon-fri 09:00-17:00', 2026-12-24..2027-01-02. May be repeated.",
+        Description = "Blackout period, such as sat-sun, 'mon-fri 09:00-17:00' or 2026-12-24..2027-01-02 (repeatable)",
         HelpName = "PERIOD",
     };
 
-    private readonly Option<string?> _jitter = new("--jitter") { Description = "By how much a run may start after its date.", HelpName = "10m" };
+    private readonly Option<string?> _jitter = new("--jitter") { Description = "Maximum random delay before each run", HelpName = "10m" };
 
     internal void AddTo(Command command)
     {
@@ -42,7 +42,8 @@ internal sealed class ScheduleRule
     /// <exception cref="CliFailureException">There is no rule, or there are two.</exception>
     internal Action<Utf8JsonWriter> Fields(ApiCall call)
     {
-        if (call.Value(_cron) is null == call.Value(_every) is null) throw new CliFailureException("give either --cron or --every.", ExitCodes.Usage);
+        if (call.Value(_cron) is null == call.Value(_every) is null)
+            throw new CliFailureException("specify either --cron or --every.", ExitCodes.Usage);
         return json =>
         {
             json.WriteString("cron", call.Value(_cron));

@@ -12,40 +12,44 @@ internal static class SourceAdd
     internal static Command Create(CliContext context)
     {
         var name = SourceCommands.Kind.Name();
-        var url = new Option<string>("--git") { Description = "The repository, over HTTPS or SSH.", Required = true, HelpName = "URL" };
-        var branch = new Option<string?>("--ref") { Description = "The branch or tag to follow; main when not given.", HelpName = "NAME" };
+        var url = new Option<string>("--git") { Description = "Repository URL (HTTPS or SSH)", Required = true, HelpName = "URL" };
+        var branch = new Option<string?>("--ref") { Description = "Branch or tag to sync (default: main)", HelpName = "NAME" };
         var path = new Option<string?>("--path")
         {
-            Description = "The folder with the runbooks; the whole repository when not given.",
+            Description = "Directory that contains the runbooks (default: the whole repository)",
             HelpName = "FOLDER",
         };
-        var every = new Option<string?>("--every") { Description = "Time between two looks, from 5s; 1m when not given.", HelpName = "TIME" };
+        var every = new Option<string?>("--every") { Description = "Polling interval, at least 5s (default: 1m)", HelpName = "TIME" };
         var credential = new Option<string?>("--credential")
         {
-            Description = "Id of the credential that reads it (cavra credential put): a token, user:token, or an SSH key.",
+            Description = "ID of the credential for the repository: a token, user:token or SSH key (see cavra credential put)",
             HelpName = "CREDENTIAL",
         };
         var hostKeys = new Option<string[]>("--host-key")
         {
-            Description = "Over SSH: a key that the server may show, as in known_hosts. May be repeated.",
+            Description = "Trusted SSH host key of the Git server, in known_hosts format (repeatable)",
             HelpName = "'TYPE BASE64'",
         };
         var signers = new Option<string?>("--signers")
         {
-            Description = "Take only commits that one of these signed: an OpenSSH file of allowed signers, or PGP public keys.",
+            Description = "Accept only commits signed by a key in this file (OpenSSH allowed signers or PGP public keys)",
             HelpName = "FILE",
         };
-        var inventory = new Option<string?>("--inventory") { Description = "A file of the repository that lists hosts.", HelpName = "PATH" };
-        var environment = new Option<string?>("--environment") { Description = "For hosts whose environment the file does not say.", HelpName = "ENVIRONMENT" };
-        var user = new Option<string?>("--user") { Description = "For hosts whose user the file does not say.", HelpName = "USER" };
-        var key = new Option<string?>("--key") { Description = "Id of the credential for hosts that have none yet.", HelpName = "CREDENTIAL" };
+        var inventory = new Option<string?>("--inventory") { Description = "Path of a host inventory file in the repository", HelpName = "PATH" };
+        var environment = new Option<string?>("--environment")
+        {
+            Description = "Environment for hosts that have none in the inventory file",
+            HelpName = "ENVIRONMENT",
+        };
+        var user = new Option<string?>("--user") { Description = "SSH user for hosts that have none in the inventory file", HelpName = "USER" };
+        var key = new Option<string?>("--key") { Description = "Private key credential for hosts that do not have one yet", HelpName = "CREDENTIAL" };
         var policy = new Option<string?>("--policy")
         {
-            Description = "A file of the repository with the policy; a change of it waits for an admin.",
+            Description = "Path of a policy file in the repository; an admin must accept each change",
             HelpName = "PATH",
         };
-        var replace = new Option<bool>("--replace") { Description = "Replace the source if there is one with this name." };
-        var command = new Command("add", "Follow a repository, and take its runbooks now.")
+        var replace = new Option<bool>("--replace") { Description = "Replace an existing repository with this name" };
+        var command = new Command("add", "Add a repository and sync its runbooks")
         {
             name, url, branch, path, every, credential, hostKeys, signers, inventory, environment, user, key, policy, replace,
         };
@@ -53,7 +57,7 @@ internal static class SourceAdd
         {
             var interval = call.Value(every) is not { } text ? (TimeSpan?)null
                 : DurationText.TryParse(text, out var parsed) ? parsed
-                : throw new CliFailureException($"--every {text} must be a time such as 30s or 5m.", ExitCodes.Usage);
+                : throw new CliFailureException($"--every {text} must be a duration such as 30s or 5m.", ExitCodes.Usage);
             var allowed = call.Value(signers) is { } file
                 ? Encoding.UTF8.GetString(await TextFile.Read(context, file, MostSigners, "64 KiB", call.Stop))
                 : null;

@@ -11,13 +11,13 @@ internal static class SourceCommands
 {
     internal static readonly NamedKind Kind = new("/api/v1/sources", "source");
 
-    internal static Command Create(CliContext context) => new("source", "Follow the runbooks of git repositories.")
+    internal static Command Create(CliContext context) => new("source", "Sync runbooks from Git repositories")
     {
         SourceAdd.Create(context),
         List(context),
-        Kind.Show(context, "Show a source, how far it was followed, and why not further.", Print),
+        Kind.Show(context, "Show a repository's sync status and last error", Print),
         Look(context),
-        Kind.Remove(context, "admin", "Follow a repository no more; its runbooks stay."),
+        Kind.Remove(context, "admin", "Stop syncing a repository and keep its runbooks"),
     };
 
     /// <summary>Has the repository looked at, and prints how far it was followed.</summary>
@@ -31,19 +31,19 @@ internal static class SourceCommands
     private static Command Look(CliContext context)
     {
         var name = Kind.Name();
-        return new Command("look", "Look for a new commit now.") { name }.Acting(context, "operator", call => LookAt(call, call.Value(name)));
+        return new Command("look", "Sync a repository now") { name }.Acting(context, "operator", call => LookAt(call, call.Value(name)));
     }
 
     private static Command List(CliContext context) => Kind.List(
         context,
-        "List the repositories that are followed.",
-        $"no sources; add one with: {ThisCommand.Name} source add NAME --git URL --path runbooks",
+        "List repositories",
+        $"no repositories; add one with: {ThisCommand.Name} source add NAME --git URL --path runbooks",
         new Column("SOURCE", "name"),
         new Column("REPOSITORY", "url"),
         new Column("REF", "ref"),
         new Column("COMMIT", s => Short(s.Text("state.commit.id"))),
         new Column("RUNBOOKS", "state.runbooks"),
-        new Column("TAKEN", s => s.Time("state.taken_at")),
+        new Column("SYNCED", s => s.Time("state.taken_at")),
         new Column("PROBLEM", "state.problem.code"));
 
     private static void Print(ApiCall call, JsonElement source)
@@ -53,16 +53,17 @@ internal static class SourceCommands
         var left = source.At("state") is { ValueKind: JsonValueKind.Object } state ? state.Items("left_out") : [];
         call.Printer.Facts(
             ("source", source.Text("name")), ("repository", $"{source.Text("url")} {source.Text("ref")} {source.Text("path")}".TrimEnd()),
-            ("looks", $"every {every}, and when its server posts to {push}"),
+            ("sync", $"every {every}, and when the Git server posts to {push}"),
             ("credential", source.Text("credential")), ("signers", source.Text("signers").Length > 0 ? "commits must be signed" : ""),
             ("commit", Commit(source, "state.commit")), ("taken", source.Time("state.taken_at")), ("runbooks", source.Text("state.runbooks")),
             ("hosts", source.Text("inventory").Length > 0 ? $"{source.Text("state.hosts")} in {source.Text("inventory")}" : ""),
-            ("policy", source.Text("state.policy_proposal") is { Length: > 0 } waits ? $"a change waits for an admin: {waits}" : source.Text("policy")),
-            ("no runbooks", string.Join(", ", left.Select(JsonRead.Shown))),
-            ("changed", $"{source.Time("updated_at")} by {source.Text("updated_by")}"));
+            ("policy", source.Text("state.policy_proposal") is { Length: > 0 } waits ?
+                $"a change is waiting for an admin: {waits}" : source.Text("policy")),
+            ("skipped", string.Join(", ", left.Select(JsonRead.Shown))),
+            ("updated", $"{source.Time("updated_at")} by {source.Text("updated_by")}"));
         if (source.At("state.problem") is not { ValueKind: JsonValueKind.Object } problem) return;
-        var what = problem.Text("commit.id") is { Length: > 0 } ? $"commit {Commit(problem, "commit")} was refused" : "it cannot be followed";
-        call.Printer.Line($"Since {problem.Time("since")} {what}; what was taken before stays:");
+        var what = problem.Text("commit.id") is { Length: > 0 } ? $"commit {Commit(problem, "commit")} was rejected" : "sync failed";
+        call.Printer.Line($"{what} (since {problem.Time("since")}); the last synced content is still in use:");
         var files = problem.Items("files").Select(f => $"{f.Text("path")}:{f.Text("line")}:{f.Text("column")}: {f.Text("message")}").ToList();
         foreach (var line in files.Count > 0 ? files : [problem.Text("detail")]) call.Printer.Line("  " + line);
     }

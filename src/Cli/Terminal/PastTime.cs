@@ -6,17 +6,17 @@ namespace Cavra.Actors.Cli.Terminal;
 /// <summary>A time as people type it: a day, a moment, or how long ago.</summary>
 internal static class PastTime
 {
-    internal const string Forms = "a day such as 2026-11-01 (from 00:00 UTC), a time such as 2026-11-01T08:00:00+01:00, or how long ago, such as 30d";
+    internal const string Forms = "a date such as 2026-11-01 (00:00 UTC), a timestamp such as 2026-11-01T08:00:00+01:00, or an age such as 30d";
 
     /// <summary>An option that takes one.</summary>
     internal static Option<DateTimeOffset?> Option(CliContext context, string name, string description) => new(name)
     {
-        Description = $"{description}: {Forms}.",
+        Description = $"{description}. Accepts {Forms}.",
         HelpName = "TIME",
         CustomParser = result =>
         {
             if (TryRead(result.Tokens[0].Value, context.Time.GetUtcNow(), out var time)) return time;
-            result.AddError($"'{result.Tokens[0].Value}' is no time for {name}; write {Forms}.");
+            result.AddError($"'{result.Tokens[0].Value}' is not a valid time for {name}. Use {Forms}.");
             return null;
         },
     };

@@ -7,25 +7,25 @@ namespace Cavra.Actors.Cli.Tokens;
 /// <summary><c>cavra dev token</c>: any token, signed with the development key of this machine's data directory.</summary>
 internal static class DevCommands
 {
-    internal static Command Create(CliContext context) => new("dev", "For development installations.") { Token(context) };
+    internal static Command Create(CliContext context) => new("dev", "Create tokens for a development instance") { Token(context) };
 
     private static Command Token(CliContext context)
     {
-        var subject = new Option<string>("--sub") { Description = "Subject.", Required = true, HelpName = "NAME" };
-        var tenant = new Option<string>("--tenant") { Description = "Tenant.", DefaultValueFactory = _ => "demo", HelpName = "TENANT" };
-        var roles = Many("--role", "Roles: viewer, operator, approver, admin, auditor; repeat for more.");
-        var groups = Many("--group", "Groups that quorums use, such as sre, dba; repeat for more.");
+        var subject = new Option<string>("--sub") { Description = "Token subject", Required = true, HelpName = "NAME" };
+        var tenant = new Option<string>("--tenant") { Description = "Tenant ID", DefaultValueFactory = _ => "demo", HelpName = "TENANT" };
+        var roles = Many("--role", "Role: viewer, operator, approver, admin or auditor (repeatable)");
+        var groups = Many("--group", "Group used in approval quorums, such as sre or dba (repeatable)");
         var owner = new Option<string?>("--owner")
         {
-            Description = "For a service account: the person behind it. Its votes count as that person's.",
+            Description = "Person behind a service account; its approvals count as that person's",
             HelpName = "NAME",
         };
-        var expires = Duration("--expires-in", "How long it is good; negative for one that has expired.", "1h");
-        var notBefore = Duration("--not-before", "When it begins to be good, from now.", "0s");
-        var audience = new Option<string?>("--aud") { Description = "Audience; the installation's when not given.", HelpName = "AUD" };
-        var issuerName = new Option<string?>("--iss") { Description = "Issuer; the installation's when not given.", HelpName = "ISS" };
-        var keyId = new Option<string?>("--kid") { Description = "Key id in the header; the signing key's when not given.", HelpName = "KID" };
-        var command = new Command("token", "Print a token signed with the development key.")
+        var expires = Duration("--expires-in", "Token lifetime; a negative value creates an expired token", "1h");
+        var notBefore = Duration("--not-before", "Delay before the token becomes valid", "0s");
+        var audience = new Option<string?>("--aud") { Description = "Audience (default: the instance's audience)", HelpName = "AUD" };
+        var issuerName = new Option<string?>("--iss") { Description = "Issuer (default: the instance's issuer)", HelpName = "ISS" };
+        var keyId = new Option<string?>("--kid") { Description = "Key ID in the token header (default: the signing key's ID)", HelpName = "KID" };
+        var command = new Command("token", "Print a token signed with the development key")
         {
             subject,
             tenant,
@@ -64,10 +64,10 @@ internal static class DevCommands
         var data = ApiTarget.FindData(context);
         var running = ApiTarget.FindDevFile(context);
         if (context.Variable("CAVRA_JWKS") is not null || (running is not null && running.Jwks != data.Jwks))
-            throw new CliFailureException("a real issuer is configured (CAVRA_JWKS): tokens come from there, not from the development key.");
+            throw new CliFailureException("this instance uses an identity provider (CAVRA_JWKS). Get a token from that provider instead.");
         return DevelopmentIssuer.Load(data)
             ?? throw new CliFailureException(
-                $"{data.Root} has no development key. `{context.CommandName} up` makes it; CAVRA_DATA says where else to look."
+                $"{data.Root} has no development key. Run `{context.CommandName} up` to create one, or set CAVRA_DATA to another data directory."
             );
     }
 
@@ -76,12 +76,13 @@ internal static class DevCommands
 
     private static Option<TimeSpan> Duration(string name, string description, string whenAbsent) => new(name)
     {
-        Description = description + $" Default {whenAbsent}.",
+        Description = description + $" (default: {whenAbsent})",
         HelpName = "DURATION",
         CustomParser = result =>
         {
             var text = result.Tokens.Count > 0 ? result.Tokens[0].Value : whenAbsent;
-            if (!DurationText.TryParse(text, out var duration)) result.AddError($"'{text}' is no duration; write 90s, 10m, 1h30m or 00:10:00.");
+            if (!DurationText.TryParse(text, out var duration)) result.AddError(
+                $"'{text}' is not a valid duration. Use a value such as 90s, 10m, 1h30m or 00:10:00.");
             return duration;
         },
         DefaultValueFactory = _ => DurationText.TryParse(whenAbsent, out var duration) ? duration : default,

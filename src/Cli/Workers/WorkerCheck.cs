@@ -15,11 +15,11 @@ internal static class WorkerCheck
     {
         var check = new Option<bool>("--check")
         {
-            Description = "Say what a worker on this machine offers to steps, and what it needs for the rest.",
+            Description = "Show which worker features this machine supports and what is missing",
         };
         var access = new Option<string?>("--host-access")
         {
-            Description = "With --check: as the worker would be started.",
+            Description = "Option to pass to the worker for --check",
             HelpName = "none|read|services",
         };
         access.AcceptOnlyFromAmong("none", "read", "services");
@@ -29,7 +29,7 @@ internal static class WorkerCheck
             async (parsed, stop) =>
             {
                 if (!parsed.GetValue(check))
-                    throw new CliFailureException($"say what to do with the workers; see {ThisCommand.Name} worker --help.", ExitCodes.Usage);
+                    throw new CliFailureException($"specify a subcommand or --check; see {ThisCommand.Name} worker --help.", ExitCodes.Usage);
                 string[] given = parsed.GetValue(access) is { } wanted ? ["--host-access", wanted] : [];
                 var argv = OwnRuntime.Argv(Programs.Find().WorkerAgent);
                 var start = new ProcessStartInfo(argv[0], [.. argv[1..], "--check", .. given])
@@ -37,7 +37,7 @@ internal static class WorkerCheck
                     RedirectStandardOutput = true,
                     UseShellExecute = false,
                 };
-                using var process = Process.Start(start) ?? throw new CliFailureException("the worker's program did not start.");
+                using var process = Process.Start(start) ?? throw new CliFailureException("the worker process did not start.");
                 await context.Out.WriteAsync(await process.StandardOutput.ReadToEndAsync(stop));
                 await process.WaitForExitAsync(stop);
                 return process.ExitCode;

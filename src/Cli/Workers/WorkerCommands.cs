@@ -10,16 +10,16 @@ internal static class WorkerCommands
 {
     internal static Command Create(CliContext context)
     {
-        var command = new Command("worker", "See and steer the workers that execute steps.")
+        var command = new Command("worker", "Manage the workers that run steps")
         {
             List(context),
             Show(context),
-            Steer(context, "drain", "Let a worker finish what it has and give it nothing new."),
-            Steer(context, "undrain", "Give a draining worker work again."),
+            Steer(context, "drain", "Stop assigning work to a worker and let its current work finish"),
+            Steer(context, "undrain", "Resume assigning work to a drained worker"),
             Steer(
                 context,
                 "unregister",
-                "Forget a worker that is gone, or free its name for another key. Stop it first: one that still runs registers again.",
+                "Unregister a worker and free its name\nStop the worker first, or it will register again.",
                 isReasonNeeded: false
             ),
             WorkerEnroll.Create(context),
@@ -28,15 +28,15 @@ internal static class WorkerCommands
         return command;
     }
 
-    private static Argument<string> Id() => new("ID") { Description = "The worker's id." };
+    private static Argument<string> Id() => new("ID") { Description = "Worker ID" };
 
     private static string Path(string id, string rest = "") => $"/api/v1/workers/{Uri.EscapeDataString(id)}{rest}";
 
     private static Command List(CliContext context)
     {
-        var state = new Option<string?>("--state") { Description = "Only workers in this state.", HelpName = "STATE" };
-        var environment = new Option<string?>("--environment") { Description = "Only workers for dev, staging or prod.", HelpName = "ENV" };
-        var command = new Command("list", "List the workers.") { state, environment };
+        var state = new Option<string?>("--state") { Description = "Filter by state: idle, assigned, executing (busy), errored, offline or draining", HelpName = "STATE" };
+        var environment = new Option<string?>("--environment") { Description = "Filter by environment: dev, staging or prod", HelpName = "ENV" };
+        var command = new Command("list", "List workers") { state, environment };
         return command.Acting(context, "viewer", async call =>
         {
             var query = "?limit=200" + Filter("state", call.Value(state)) + Filter("environment", call.Value(environment));
@@ -45,21 +45,21 @@ internal static class WorkerCommands
                 page,
                 "no workers are registered",
                 new Column("WORKER", "worker_id"),
-                new Column("STATE", "state"),
+                new Column("STATE", worker => StateNames.FormatWorker(worker.Text("state"))),
                 new Column("LOAD", worker => $"{Load(worker)}/{worker.Text("max_concurrency")}"),
                 new Column("ENVIRONMENTS", "environments"),
                 new Column("CAPABILITIES", "capabilities"),
                 new Column("SEGMENT", "network_segment"),
                 new Column("HEARTBEAT", worker => worker.Time("last_heartbeat_at")),
                 new Column("VERSION", "version"),
-                new Column("WHY", "reason"));
+                new Column("REASON", "reason"));
         });
     }
 
     private static Command Show(CliContext context)
     {
         var id = Id();
-        var command = new Command("show", "Show a worker.") { id };
+        var command = new Command("show", "Show a worker") { id };
         return command.Acting(context, "viewer", async call =>
         {
             var worker = await call.Api.GetAsync(Path(call.Value(id)), call.Stop);
@@ -72,7 +72,7 @@ internal static class WorkerCommands
         var id = Id();
         var reason = new Option<string?>("--reason", "-r")
         {
-            Description = "Why; kept in the audit log.",
+            Description = "Reason, recorded in the audit log",
             Required = isReasonNeeded,
             HelpName = "TEXT",
         };
@@ -101,7 +101,7 @@ internal static class WorkerCommands
     {
         printer.Facts(
             ("worker", worker.Text("worker_id")),
-            ("state", worker.Text("reason") is { Length: > 0 } reason ? $"{worker.Text("state")} ({reason})" : worker.Text("state")),
+            ("state", StateNames.FormatWorker(worker.Text("state")) + (worker.Text("reason") is { Length: > 0 } reason ? $" ({reason})" : "")),
             ("load", $"{Load(worker)} of {worker.Text("max_concurrency")}"),
             ("runs", worker.Text("sessions")),
             ("environments", worker.Text("environments")),
@@ -114,7 +114,7 @@ internal static class WorkerCommands
             ("heartbeat", worker.Time("last_heartbeat_at")));
         foreach (var assignment in worker.Items("assignments"))
             printer.Line(
-                $"assignment {assignment.Text("assignment_id")}: run {assignment.Text("session_id")}{(assignment.IsTrue("running") ? ", a step runs" : "")}"
+                $"assignment {assignment.Text("assignment_id")}: run {assignment.Text("session_id")}{(assignment.IsTrue("running") ? ", running a step" : "")}"
             );
     }
 }

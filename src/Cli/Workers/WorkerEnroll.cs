@@ -19,40 +19,42 @@ internal static class WorkerEnroll
 
     internal static Command Create(CliContext context)
     {
-        var name = new Argument<string>("NAME") { Description = "The worker's id: letters, digits, dots, dashes and underscores." };
+        var name = new Argument<string>("NAME") { Description = "Worker ID (letters, digits, dots, dashes and underscores)" };
         var folder = new Option<string>("--out")
         {
-            Description = "Folder for worker.key, worker.crt and ca.crt.",
+            Description = "Output directory for worker.key, worker.crt and ca.crt",
             Required = true,
             HelpName = "DIR",
         };
         var tenant = new Option<string?>("--tenant")
         {
-            Description = "The tenant that it serves; that of CAVRA_TOKEN when not given, else demo.",
+            Description = "Tenant the worker serves (default: the tenant of CAVRA_TOKEN, or demo)",
             HelpName = "TENANT",
         };
-        var force = new Option<bool>("--force") { Description = "Replace the files that are there." };
-        var command = new Command("enroll", "Make a key and certificate with which a worker joins (development CA).") { name, folder, tenant, force };
+        var force = new Option<bool>("--force") { Description = "Overwrite existing files" };
+        var command = new Command("enroll", "Create a worker key and certificate with the development CA") { name, folder, tenant, force };
         command.SetAction(parsed =>
         {
             var worker = parsed.GetRequiredValue(name);
             if (!IsName(worker))
                 throw new CliFailureException(
-                    $"'{worker}' is no worker id: 1 to {MaxNameLength} letters, digits, dots, dashes and underscores, a letter or digit first.",
+                    $"'{worker}' is not a valid worker ID. Use 1 to {MaxNameLength} letters, digits, dots, dashes or underscores, starting with a "
+                        + "letter or digit.",
                     ExitCodes.Usage
                 );
             var target = Path.GetFullPath(parsed.GetRequiredValue(folder), context.CurrentDirectory);
             if (File.Exists(Path.Combine(target, "worker.key")) && !parsed.GetValue(force))
-                throw new CliFailureException($"{target} holds a worker's key already. Another folder, or --force.", ExitCodes.Usage);
+                throw new CliFailureException($"{target} already contains a worker key. Choose another directory or pass --force.", ExitCodes.Usage);
             var data = ApiTarget.FindData(context);
             using var authority = Authority(data)
                 ?? throw new CliFailureException(
-                    $"{data.Root} has no worker CA. Its host writes it when it starts; an installation with a CA of its own enrolls there."
+                    $"{data.Root} has no worker CA. Start the server to create one. If the instance uses your own CA, issue the certificate from "
+                        + "that CA."
                 );
             var serves = parsed.GetValue(tenant) ?? TenantOf(context.Variable("CAVRA_TOKEN")) ?? "demo";
             authority.Enroll(target, worker, serves, context.Time.GetUtcNow(), File.ReadAllText(data.WorkerAuthorityCertificate));
             context.Out.WriteLine(
-                SafeText.Line($"{worker} may join the installation of {data.Root} for tenant {serves}: {target}/worker.key, worker.crt, ca.crt"));
+                SafeText.Line($"enrolled {worker} in the instance at {data.Root} for tenant {serves}: {target}/worker.key, worker.crt, ca.crt"));
             if (Way(ApiTarget.FindDevFile(context)) is { } way) context.Error.WriteLine(SafeText.Line(way));
             return ExitCodes.Ok;
         });
@@ -70,7 +72,7 @@ internal static class WorkerEnroll
         }
         catch (Exception e) when (e is SealedValueException or SecretMemoryException)
         {
-            throw new CliFailureException($"the worker CA cannot be opened: {e.Message}");
+            throw new CliFailureException($"cannot open the worker CA: {e.Message}");
         }
     }
 
@@ -79,10 +81,10 @@ internal static class WorkerEnroll
     {
         if (running is null || !Uri.TryCreate(running.Agent, UriKind.Absolute, out var agent)) return null;
         return running.AgentHosts is { Length: > 0 } hosts
-            ? $"Start it with --api https://HOST:{agent.Port}, where HOST is one of: {hosts.Replace(",", ", ", StringComparison.Ordinal)}. " +
-                "Another name: CAVRA_AGENT_TLS__NAMES."
-            : "Workers of other machines cannot reach the agent port yet: start the orchestrator with CAVRA_AGENT_ADDRESS=0.0.0.0 (and " +
-                "CAVRA_AGENT_TLS__NAMES for names of your own).";
+            ? $"Start the worker with --api https://HOST:{agent.Port}, where HOST is one of: {hosts.Replace(",", ", ", StringComparison.Ordinal)}. "
+                + "To add a name, set CAVRA_AGENT_TLS__NAMES."
+            : "Workers on other machines cannot connect yet. Start the server with CAVRA_AGENT_ADDRESS=0.0.0.0, and set CAVRA_AGENT_TLS__NAMES to "
+                + "add hostnames.";
     }
 
     private static bool IsName(string name) =>

@@ -42,8 +42,8 @@ internal static class DefaultValues
         {
             draft.Open(
                 input.Line,
-                $"{input.Name} as several words: {value}",
-                "one value is one argument: give the input type: list, and an item for each"
+                $"splitting {input.Name} into multiple arguments: {value}",
+                "each value is passed as one argument; set type: list on the input, with one item per argument"
             );
         }
     }
@@ -51,11 +51,11 @@ internal static class DefaultValues
     private static void AskFor(DraftInput input, string value, RunbookDraft draft)
     {
         (input.Default, input.Defaults, input.IsRequired) = (null, [], true);
-        input.Description = $"{input.Description} Was {value}, which a shell worked out.".Trim();
+        input.Description = $"{input.Description} The original default was the shell expression {value}.".Trim();
         draft.Miss(
             input.Line,
             $"the default of {input.Name}: {value}",
-            "a shell worked it out, and here a value stays text: write the value that it has"
+            "shell expressions in defaults are not expanded, so use a literal value"
         );
     }
 }

@@ -30,7 +30,8 @@ internal static partial class DraftCheck
             if (settled == 0) break;
         }
 
-        throw new ImportException(ImportException.TooLarge, 0, $"no runbook can be made of it: {problems[0].Path}: {problems[0].Message}");
+        throw new ImportException(ImportException.TooLarge, 0,
+            $"the file cannot be converted to a runbook: {problems[0].Path}: {problems[0].Message}");
     }
 
     private static string WithPoints(RunbookDraft draft)
@@ -38,7 +39,8 @@ internal static partial class DraftCheck
         var text = DraftYaml.Write(draft, withPoints: true);
         return Encoding.UTF8.GetByteCount(text) <= RunbookLoader.MaxBytes ? text
             : throw new ImportException(
-                ImportException.TooLarge, 0, $"the runbook would have more than {RunbookLoader.MaxBytes >> 10} KiB; import the file in parts");
+                ImportException.TooLarge, 0,
+                    $"the runbook would be larger than {RunbookLoader.MaxBytes >> 10} KiB; split the file and import each part");
     }
 
     /// <summary>Whether something could be done about the problem.</summary>
@@ -51,7 +53,7 @@ internal static partial class DraftCheck
         index = draft.Steps.IndexOf(step);
         if (!steps.Add(index) || step.ToDo is not null) return false;
         if (Restrict(draft, problem.Message, step)) return true;
-        draft.Steps[index] = draft.ToWrite(step.Line, step.Name, $"the step '{step.Name}': {problem.Message}", "write its command anew");
+        draft.Steps[index] = draft.ToWrite(step.Line, step.Name, $"the step '{step.Name}': {problem.Message}", "rewrite its command manually");
         (draft.Steps[index].When, draft.Steps[index].Group) = (step.When, step.Group);
         return true;
     }
@@ -79,7 +81,7 @@ internal static partial class DraftCheck
                 return false;
         }
 
-        draft.Miss(input.Line, $"{field} of the input {input.Name}: {message}", $"write another {field}, or leave it out");
+        draft.Miss(input.Line, $"{field} of the input {input.Name}: {message}", $"change or remove the {field}");
         return true;
     }
 
@@ -94,8 +96,8 @@ internal static partial class DraftCheck
             input.Pattern = Harmless;
             draft.Miss(
                 input.Line,
-                $"{input.Name} with any value: it stands in code of the step '{step.Name}', so it takes letters, digits and _.,/:@%+- only",
-                "widen its pattern if that step can hand the value over in another way"
+                $"arbitrary values for {input.Name}: the step '{step.Name}' uses it in code, so only letters, digits and _.,/:@%+- are allowed",
+                "relax the pattern only if the step can pass the value as data instead"
             );
             isRestricted = true;
         }

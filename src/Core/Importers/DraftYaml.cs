@@ -56,7 +56,7 @@ internal sealed partial class DraftYaml
         Field("", "title", Line(draft.Title, 200));
         if (draft.Description is { } description && !string.IsNullOrWhiteSpace(description)) Field("", "description", description.Trim());
         if (_withPoints && draft.Missing.Exists(m => m.IsOpen))
-            _text.Append("# It cannot be stored before somebody has settled each of its open_points and deleted it.\n");
+            _text.Append("# Resolve and delete each entry in open_points before you save this runbook.\n");
         if (draft.OpenPoints.Count > 0) Points("", draft.OpenPoints);
         if (draft.Inputs.Count > 0) _text.Append("inputs:\n");
         foreach (var input in draft.Inputs) Input(input);
@@ -89,7 +89,7 @@ internal sealed partial class DraftYaml
 
     private void Group(DraftGroup group, List<DraftStep> steps)
     {
-        Field("  - ", "name", "One host after the other");
+        Field("  - ", "name", "Rolling update");
         Place("    ", group.Hosts, group.Rollout);
         _text.Append("    steps:\n");
         foreach (var step in steps)

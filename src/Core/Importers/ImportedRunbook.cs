@@ -31,7 +31,7 @@ internal sealed record ImportedRunbook(string Text, IReadOnlyList<MissingPart> M
         }
         catch (RegexMatchTimeoutException)
         {
-            throw new ImportException(ImportException.TooLarge, 0, "the file takes too long to read; import it in parts");
+            throw new ImportException(ImportException.TooLarge, 0, "parsing the file timed out; split the file and import each part");
         }
     }
 
@@ -46,7 +46,7 @@ internal sealed record ImportedRunbook(string Text, IReadOnlyList<MissingPart> M
         if (list is not null && RundeckJob.IsOne(list)) return RundeckJob.Read(list, file);
         if (list is not null && AnsiblePlaybook.IsOne(list)) return AnsiblePlaybook.Read(list, file);
         throw new ImportException(ImportException.UnknownFormat, root?.Line ?? 1,
-            "the file is neither a Rundeck job (YAML or XML) nor an Ansible playbook nor a list of ansible commands nor an export of AWX");
+            "unrecognized file format; expected a Rundeck job (YAML or XML), an Ansible playbook, a list of ansible commands or an AWX export");
     }
 
     /// <summary>The id of the runbook that is made of something with this title.</summary>

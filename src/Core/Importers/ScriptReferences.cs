@@ -78,8 +78,8 @@ internal sealed class ScriptReferences(Regex references, Func<Match, ScriptRefer
         // There quotes are part of the text, and in another language a variable is read in another way.
         if (_secrets.Count + _inputs.Count > 0 && (style == InputStyle.Code || script.Contains("<<", StringComparison.Ordinal)))
             _unknown ??= new(
-                "a value in a here-document, or a secret in a script that is not for a shell",
-                "write the step with the value in a variable"
+                "a value in a here-document, or a secret in a non-shell script",
+                "rewrite the step to read the value from a variable"
             );
         return new ReferencedScript(_text.ToString(), [.. _inputs.Distinct()], [.. _secrets.Distinct()], _unknown);
     }

@@ -9,7 +9,7 @@ internal static class Secrets
         var safe = DraftInput.NameOf(name);
         // A variable such as PATH may not be set by a credential.
         var secret = new SecretReference("cred-" + safe.Trim('_').Replace('_', '-').ToLowerInvariant(), "SECRET_" + safe.ToUpperInvariant());
-        draft.Miss(line, $"the secret {name}", $"store it as the credential {secret.Credential}; steps that use it have it in ${secret.Variable}");
+        draft.Miss(line, $"the secret {name}", $"save it as the credential {secret.Credential}; steps read it from ${secret.Variable}");
         return secret;
     }
 }

@@ -34,7 +34,7 @@ internal sealed class SourceJson
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
             var line = e is JsonException { LineNumber: { } number } ? (int)number + 1 : json._line;
-            throw new ImportException(ImportException.Malformed, line, "the JSON is broken here, cut off, or nested too deep");
+            throw new ImportException(ImportException.Malformed, line, "the JSON is invalid, truncated or nested too deeply");
         }
     }
 

@@ -31,9 +31,9 @@ internal sealed class SourceYaml
         {
             // The loader of runbooks says what to write instead.
             if (Encoding.UTF8.GetByteCount(text) <= RunbookLoader.MaxBytes && RunbookLoader.OwnProblems(text) is [{ Path: "" } problem])
-                throw new ImportException(ImportException.Malformed, problem.Line, $"the YAML is broken: {problem.Message}");
+                throw new ImportException(ImportException.Malformed, problem.Line, $"invalid YAML: {problem.Message}");
             throw new ImportException(ImportException.Malformed, e is YamlException { Start.Line: > 0 } placed ? (int)placed.Start.Line : 0,
-                $"the YAML is broken: {e.Message}");
+                $"invalid YAML: {e.Message}");
         }
     }
 
@@ -48,7 +48,7 @@ internal sealed class SourceYaml
             ? throw new ImportException(
                 ImportException.Malformed,
                 (int)second.Start.Line,
-                "a second document begins here; put it into a file of its own"
+                "only one YAML document is allowed; move the second document to its own file"
             )
             : root;
     }
@@ -60,7 +60,7 @@ internal sealed class SourceYaml
         if (_parser.TryConsume<AnchorAlias>(out var alias))
         {
             if (!_anchors.TryGetValue(alias.Value.Value, out var target))
-                throw new ImportException(ImportException.Malformed, line, $"the alias *{alias.Value.Value} names no anchor before it");
+                throw new ImportException(ImportException.Malformed, line, $"the alias *{alias.Value.Value} refers to an undefined anchor");
             Count(target.Weight, line);
             return target.Node;
         }
@@ -81,7 +81,7 @@ internal sealed class SourceYaml
     private void Count(int nodes, int line)
     {
         _nodes += nodes;
-        if (_nodes > MaxNodes) throw new ImportException(ImportException.TooLarge, line, $"more than {MaxNodes} values, aliases counted as copies");
+        if (_nodes > MaxNodes) throw new ImportException(ImportException.TooLarge, line, $"more than {MaxNodes} values after aliases are expanded");
     }
 
     private SourceText ReadText(int line)
@@ -113,7 +113,7 @@ internal sealed class SourceYaml
             if (ReadNode(depth + 1) is not SourceText key)
                 throw new ImportException(ImportException.Malformed, at, "a key must be plain text");
             if (!names.Add(key.Text))
-                throw new ImportException(ImportException.Malformed, at, $"the field {key.Text} is given twice");
+                throw new ImportException(ImportException.Malformed, at, $"duplicate field {key.Text}");
             fields.Add(new SourceField(at, key.Text, ReadNode(depth + 1)));
         }
 

@@ -12,7 +12,7 @@ internal static class StepScript
     internal static UnknownReference? Write(DraftStep step, string script, Regex references, Func<Match, ScriptReference> resolve)
     {
         var text = script.ReplaceLineEndings("\n").TrimEnd();
-        if (text.Length == 0) return new UnknownReference("an empty command", "write the command");
+        if (text.Length == 0) return new UnknownReference("an empty command", "add the command manually");
         // Scripts of a runbook are for /bin/sh, whatever their first line says.
         if (ScriptInterpreter.Of(text) is { } named && !IsPlain(named))
         {
@@ -25,7 +25,7 @@ internal static class StepScript
                     [.. named.Argv, option],
                     named.IsShell ? InputStyle.Variables : InputStyle.Code
                 )
-                : new UnknownReference($"a script for {named.Program}", $"put the script on the hosts and write command: [{named.Program}, FILE]");
+                : new UnknownReference($"a script for {named.Program}", $"copy the script to the hosts and set command: [{named.Program}, FILE]");
         }
 
         var written = ScriptReferences.Write(text, references, resolve, InputStyle.Quoted);

@@ -154,7 +154,7 @@ public class HostRouteTests(ApiFixture fixture)
 
         var wrong = await Send(tenant.Admin, HttpMethod.Post, Path + Query, "web-1\nweb-2 ansible_port=x\n");
         wrong.ShouldBeProblem(422, "hosts_not_imported");
-        wrong["detail"].GetString()!.ShouldContain("Line 2: 'x' is not a port");
+        wrong["detail"].GetString()!.ShouldContain("Line 2: 'x' is not a valid port");
         (await Send(tenant.Admin, HttpMethod.Post, Path + "/import", "web-1")).ShouldName("source");
         (await tenant.Admin.PostRaw(Path + Query, "web-1", "text/plain")).ShouldBeProblem(415, "unsupported_media_type");
         (await Send(tenant.Operator, HttpMethod.Post, Path + Query, Inventory)).ShouldBeProblem(403, "forbidden");

@@ -66,7 +66,7 @@ public sealed class AccountCommandTests
         (await cli.RunAsync("account", "token", "create", "triage")).ShouldBe(0, cli.Error);
 
         cli.Out.ShouldBe(Secret + Environment.NewLine);
-        cli.Error.ShouldContain("not shown again");
+        cli.Error.ShouldContain("will not be shown again");
         cli.Error.ShouldNotContain(Secret);
     }
 
@@ -94,7 +94,7 @@ public sealed class AccountCommandTests
         (await cli.RunAsync("account", "list")).ShouldBe(0, cli.Error);
 
         cli.Out.ShouldContain("rb-disk-*");
-        cli.Error.ShouldContain("stopped by ada");
+        cli.Error.ShouldContain("blocked by ada");
         cli.Error.ShouldContain("a loop");
     }
 

@@ -44,7 +44,7 @@ public sealed class ApiTargetTests
         (await cli.RunAsync("host", "remove", name)).ShouldBe(2);
 
         api.Requests.ShouldBeEmpty();
-        cli.Error.ShouldContain("is no name");
+        cli.Error.ShouldContain("is not a valid name");
     }
 
     [Fact]
@@ -104,7 +104,7 @@ public sealed class ApiTargetTests
 
         (await cli.RunAsync("run", "list")).ShouldBe(1);
 
-        cli.Error.ShouldContain("cannot reach the API at http://127.0.0.1:1/");
+        cli.Error.ShouldContain("cannot reach the server at http://127.0.0.1:1/");
     }
 
     [Fact]

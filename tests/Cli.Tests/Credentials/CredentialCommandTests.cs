@@ -67,7 +67,7 @@ public sealed class CredentialCommandTests
 
         (await cli.RunAsync("credential", "put", "cred-a", "--scope", "dev")).ShouldBe(2);
 
-        cli.Error.ShouldContain("standard input");
+        cli.Error.ShouldContain("cannot be typed at a terminal");
         api.Requests.ShouldBeEmpty();
     }
 
@@ -97,7 +97,7 @@ public sealed class CredentialCommandTests
         (await cli.RunAsync("credential", "remove", "cred-a")).ShouldBe(0, cli.Error);
 
         cli.Out.ShouldContain("cred-a");
-        cli.Out.ShouldContain("cred-a removed, for all environments");
+        cli.Out.ShouldContain("cred-a removed from all environments");
         (await cli.RunAsync("credential", "remove", "cred-a", "--scope", "dev")).ShouldBe(0, cli.Error);
         cli.Out.ShouldContain("cred-a removed: scope dev");
     }

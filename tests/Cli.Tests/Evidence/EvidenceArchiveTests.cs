@@ -21,7 +21,7 @@ public sealed class EvidenceArchiveTests : IDisposable
 
         (await cli.RunAsync("evidence", "archive", "--since", "2026-11-01", "--until", "2026-12-01")).ShouldBe(0, cli.Error);
 
-        cli.Out.ShouldContain("2 runs of tenant demo");
+        cli.Out.ShouldContain("2 runs for tenant demo");
         var key = cli.File("key.pem", _given.Key.PublicKey.Pem);
         (await cli.RunAsync("evidence", "verify", "evidence-2026-11-01-2026-12-01.zip", "--key", key)).ShouldBe(0, cli.Out);
         (await cli.RunAsync("evidence", "archive", "--since", "2026-11-01", "--until", "2026-12-01")).ShouldBe(2);

@@ -21,7 +21,7 @@ public sealed class EvidenceCommandTests : IDisposable
     {
         (await _cli.With("CAVRA_DATA", _given.Data.Root).RunAsync("evidence", "verify", await Bundle())).ShouldBe(0);
         _cli.Out.ShouldContain("intact, signed with key " + _given.Key.KeyId);
-        _cli.Out.ShouldContain("session 7 of tenant demo");
+        _cli.Out.ShouldContain("run 7 of tenant demo");
     }
 
     [Fact]
@@ -83,7 +83,7 @@ public sealed class EvidenceCommandTests : IDisposable
         (await _cli.RunAsync("evidence", "verify", await Bundle(), "--key", _cli.File("no.pem", "no key"))).ShouldBe(2);
         (await _cli.RunAsync("evidence", "verify", await Bundle(), "--key", Pem(_given.Key), "--anchor", "absent")).ShouldBe(2);
         (await _cli.With("CAVRA_DATA", Path.Combine(_cli.Folder, "empty")).RunAsync("evidence", "verify", await Bundle())).ShouldBe(2);
-        _cli.Error.ShouldContain("give --key PEM");
+        _cli.Error.ShouldContain("Pass --key PEM");
     }
 
     [Fact]

@@ -31,7 +31,7 @@ public sealed class HostCheckTests
             # step 1: MISSING
             deploy ALL=(root) NOPASSWD: /usr/bin/cp -p /etc/motd /etc/motd.before
             Defaults!/usr/bin/cp env_keep += "TOKEN"
-            # step 1, its rollback: allowed already
+            # step 1 (rollback): already allowed
             deploy ALL=(root) NOPASSWD: /usr/bin/id ""
             Defaults!/usr/bin/id env_keep += "TOKEN"
             # step 2: MISSING

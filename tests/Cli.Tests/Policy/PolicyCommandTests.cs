@@ -30,6 +30,6 @@ public sealed class PolicyCommandTests
         (await cli.RunAsync("policy", "test", "cases.yaml", "--data", "data.yaml")).ShouldBe(1);
 
         cli.Out.ShouldContain("cases.yaml:4: dev-flex: touch x: expected allow, is deny: Agents change nothing (requirement agents in data.yaml, line 6).");
-        cli.Out.ShouldEndWith("1 as expected, 1 not\n");
+        cli.Out.ShouldEndWith("1 passed, 1 failed\n");
     }
 }

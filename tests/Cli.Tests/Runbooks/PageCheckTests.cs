@@ -17,8 +17,8 @@ public sealed class PageCheckTests : IDisposable
         (await cli.RunAsync("runbook", "check", Write("disk.md", "# Disk\n\n```sh\ndf -h <mount>\n```\n\n1. Call them.\n"))).ShouldBe(0, cli.Error);
 
         cli.Out.ShouldContain("needs mount");
-        cli.Out.ShouldContain("by hand");
-        cli.Out.ShouldContain("is no runbook");
+        cli.Out.ShouldContain("manual");
+        cli.Out.ShouldContain("is not a runbook");
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class PageCheckTests : IDisposable
 
         (await cli.RunAsync("runbook", "check", _folder.FullName)).ShouldBe(0, cli.Error);
 
-        cli.Out.ShouldContain("1 open before rb-free-disk can be stored");
+        cli.Out.ShouldContain("resolve the open points (1) before saving rb-free-disk");
     }
 
     [Fact]

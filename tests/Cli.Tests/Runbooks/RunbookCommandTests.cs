@@ -40,7 +40,7 @@ public sealed class RunbookCommandTests
         (await cli.RunAsync("runbook", "apply", "x.yaml")).ShouldBe(0, cli.Error);
 
         cli.Out.ShouldBe("rb-x: version 2, uses rb-a version 3\n");
-        cli.Error.ShouldContain($"runbook rb-z has the steps of an earlier version; to take these: {ThisCommand.Name} runbook refresh rb-z");
+        cli.Error.ShouldContain($"runbook rb-z still uses an earlier version; to update it: {ThisCommand.Name} runbook refresh rb-z");
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class RunbookCommandTests
         (await cli.RunAsync("runbook", "show", "rb-x")).ShouldBe(0, cli.Error);
 
         cli.Error.ShouldContain("uses rb-a version 1\n");
-        cli.Error.ShouldContain($"uses rb-b version 1 through rb-a; to take version 4: {ThisCommand.Name} runbook refresh rb-a rb-x\n");
+        cli.Error.ShouldContain($"uses rb-b version 1 through rb-a; to update to version 4: {ThisCommand.Name} runbook refresh rb-a rb-x\n");
         cli.Error.ShouldContain("uses rb-c version 2, which was removed\n");
     }
 
@@ -99,8 +99,8 @@ public sealed class RunbookCommandTests
 
         (await cli.RunAsync("runbook", "retire", "rb-x")).ShouldBe(0, cli.Error);
 
-        cli.Error.ShouldContain("still named by schedule nightly: what it starts is refused");
-        cli.Error.ShouldContain("still used by runbook rb-z: it keeps the steps");
+        cli.Error.ShouldContain("still referenced by schedule nightly, whose runs will be rejected");
+        cli.Error.ShouldContain("still used by runbook rb-z, which keeps its copy of the steps");
     }
 
     [Fact]
@@ -179,7 +179,7 @@ public sealed class RunbookCommandTests
         (await cli.RunAsync("runbook", "validate", "x.yaml")).ShouldBe(0, cli.Error);
         (await cli.RunAsync("runbook", "validate", "x.yaml")).ShouldBe(1);
 
-        cli.Out.ShouldBe("x.yaml: good\nx.yaml:2:1: titel: unknown field\n");
+        cli.Out.ShouldBe("x.yaml: valid\nx.yaml:2:1: titel: unknown field\n");
     }
 
     [Fact]
@@ -199,11 +199,11 @@ public sealed class RunbookCommandTests
 
         (await cli.RunAsync("runbook", "validate", "x.yaml")).ShouldBe(0, cli.Error);
 
-        cli.Out.ShouldBe("x.yaml: good\n");
+        cli.Out.ShouldBe("x.yaml: valid\n");
         cli.Error.ShouldBe("""
-              staging  asks people (1 of approver): Step 1: confidence 0 is below the threshold 0.95.
-                       To change that: `confidence_score: 0.95` says that you are sure of the step.
-              prod     refused: Missing for step 1.
+              staging  requires approval (1 of approver): Step 1: confidence 0 is below the threshold 0.95.
+                       To change this: set `confidence_score: 0.95` if you are confident that the step is safe.
+              prod     denied: Missing for step 1.
 
             """);
     }
@@ -219,9 +219,9 @@ public sealed class RunbookCommandTests
         (await cli.RunAsync("runbook", "validate", "good.yaml")).ShouldBe(0, cli.Error);
         (await cli.RunAsync("runbook", "validate", "bad.yaml", "user.yaml")).ShouldBe(1);
 
-        cli.Out.ShouldContain("good.yaml: good\nbad.yaml:4:");
+        cli.Out.ShouldContain("good.yaml: valid\nbad.yaml:4:");
         cli.Out.ShouldContain("Did you mean command?");
-        cli.Error.ShouldContain("checked without an API");
+        cli.Error.ShouldContain("validated offline");
     }
 
     [Fact]
@@ -236,7 +236,7 @@ public sealed class RunbookCommandTests
 
         cli.Out.ShouldContain("latin.yaml:1:11: the file is not UTF-8 (byte E9)");
         cli.Out.ShouldContain("cannot read absent.yaml");
-        cli.Out.ShouldEndWith("good.yaml: good\n");
+        cli.Out.ShouldEndWith("good.yaml: valid\n");
     }
 
     [Theory]
@@ -274,8 +274,8 @@ public sealed class RunbookCommandTests
         (await cli.RunAsync("runbook", "validate", "user.yaml", "used.yaml")).ShouldBe(0, cli.Out + cli.Error);
         (await cli.RunAsync("runbook", "validate", "bad.yaml")).ShouldBe(1);
 
-        cli.Out.ShouldContain("user.yaml: warning: rb-used is not stored yet; its steps were read from used.yaml.");
-        cli.Out.ShouldContain("runbook apply user.yaml used.yaml\nuser.yaml: good\nused.yaml: good\n");
+        cli.Out.ShouldContain("user.yaml: warning: rb-used is not saved yet, so its steps were read from used.yaml.");
+        cli.Out.ShouldContain("runbook apply user.yaml used.yaml\nuser.yaml: valid\nused.yaml: valid\n");
         cli.Out.ShouldContain("bad.yaml:4:44: steps[0].with.host: host of rb-used must match [a-z]+.");
     }
 
@@ -300,7 +300,8 @@ public sealed class RunbookCommandTests
 
         (await cli.RunAsync("runbook", "validate", "user.yaml")).ShouldBe(1);
 
-        cli.Out.ShouldContain("There is no runbook rb-used: it is not stored, not among the given files, and in no file of its folder. Did you mean rb-use?");
+        cli.Out.ShouldContain("There is no runbook rb-used: it was not found on the server, "
+            + "in the specified files or in the same directory. Did you mean rb-use?");
     }
 
     [Fact]
@@ -317,9 +318,9 @@ public sealed class RunbookCommandTests
     }
 
     [Theory]
-    [InlineData("tools", 2, "tools is no http or https address")]
-    [InlineData("ftp://tools/mcp", 2, "ftp://tools/mcp is no http or https address")]
-    [InlineData("http://127.0.0.1:{0}/mcp", 1, "gives no list of tools")]
+    [InlineData("tools", 2, "tools is not a valid HTTP or HTTPS URL")]
+    [InlineData("ftp://tools/mcp", 2, "ftp://tools/mcp is not a valid HTTP or HTTPS URL")]
+    [InlineData("http://127.0.0.1:{0}/mcp", 1, "could not list the tools of")]
     public async Task Tools_OfNoServer_SaysSoInOneLine(string address, int code, string said)
     {
         // Held, and never listening.

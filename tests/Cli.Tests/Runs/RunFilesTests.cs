@@ -38,10 +38,10 @@ public sealed class RunFilesTests
         (await cli.RunAsync("run", "files", "17", "dump.sql.gz", "--to", "backup")).ShouldBe(0, "the same file is there already");
         await System.IO.File.WriteAllTextAsync(path, "mine");
         (await cli.RunAsync("run", "files", "17", "--to", "backup")).ShouldBe(2);
-        cli.Error.ShouldContain("exists and is another file");
+        cli.Error.ShouldContain("already exists with different content");
         (await System.IO.File.ReadAllTextAsync(path)).ShouldBe("mine");
         (await cli.RunAsync("run", "files", "17", "other.gz")).ShouldBe(1);
-        cli.Error.ShouldContain("kept no other.gz");
+        cli.Error.ShouldContain("has no artifact other.gz");
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class RunFilesTests
 
         (await cli.RunAsync("run", "files", "17", "--to", ".")).ShouldBe(1);
 
-        cli.Error.ShouldContain("another SHA-256");
+        cli.Error.ShouldContain("does not match the run's record");
         Directory.GetFileSystemEntries(cli.Folder).ShouldBeEmpty();
     }
 
@@ -77,7 +77,7 @@ public sealed class RunFilesTests
 
         (await cli.RunAsync("run", "files", "17", "--to", ".")).ShouldBe(1);
 
-        cli.Error.ShouldContain("which is no name for one here");
+        cli.Error.ShouldContain("the server returned an invalid file name");
     }
 
     private static string List(string name = "dump.sql.gz") =>

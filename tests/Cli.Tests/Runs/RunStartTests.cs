@@ -74,7 +74,7 @@ public sealed class RunStartTests
 
     [Theory]
     [InlineData("--ticket is required for prod-critical", "rb-host-health", "--profile", "prod-critical")]
-    [InlineData("name a runbook")]
+    [InlineData("specify a runbook")]
     public async Task Start_WithoutATicketWhereOneIsNeeded_AsksNothing(string reason, params string[] arguments)
     {
         await using var api = await StandInApi.StartAsync();
@@ -181,8 +181,8 @@ public sealed class RunStartTests
     }
 
     [Theory]
-    [InlineData("'abc' is no whole number for 'show'", "run", "show", "abc")]
-    [InlineData("'x' is no whole number for '--step'", "approve", "7", "--step", "x")]
+    [InlineData("invalid value 'abc' for 'show': expected an integer", "run", "show", "abc")]
+    [InlineData("invalid value 'x' for '--step': expected an integer", "approve", "7", "--step", "x")]
     public async Task ValueOfAnotherKind_IsSaidInWords(string said, params string[] args)
     {
         using var cli = new CliRun();
@@ -246,7 +246,7 @@ public sealed class RunStartTests
         api.Requests.Count.ShouldBe(3);
         api.Requests.Select(r => (r.IdempotencyKey, r.Body)).Distinct().Count().ShouldBe(1);
         cli.Waits.ShouldBe([TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2)]);
-        cli.Error.ShouldContain("asking again in 1 s (nothing happens twice): unavailable: the database cannot be reached");
+        cli.Error.ShouldContain("retrying in 1 s (it will not be applied twice): unavailable: the database cannot be reached");
     }
 
     [Fact]
@@ -301,8 +301,8 @@ public sealed class RunStartTests
         cli.Out.ShouldContain("step 1: needs two keys [two-key]");
         cli.Out.ShouldContain("prod-standard: seccomp, cgroup");
         cli.Out.ShouldContain(
-            "    undo     nothing brings it back\n    where    in a sandbox on the worker\n"
-                + "    acts on  host:db-1 (3 of 3 actions within 01:00:00 used, so a person is asked first)\n"
+            "    rollback none (irreversible)\n    where    in a sandbox on the worker\n"
+                + "    acts on  host:db-1 (3 of 3 actions used in the last 01:00:00, so approval is required)\n"
         );
     }
 }

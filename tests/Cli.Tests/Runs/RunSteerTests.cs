@@ -54,7 +54,7 @@ public sealed class RunSteerTests
 
         api.Single("POST", "/api/v1/executions/7/approve")
             .Body.ShouldBe($$"""{"step_number":2,"approved":{{(approved ? "true" : "false")}},"notes":"looked at it","digest":"d1"}""");
-        cli.Out.ShouldContain("now executing");
+        cli.Out.ShouldContain("now running");
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class RunSteerTests
         (await cli.RunAsync("approve", "7")).ShouldBe(0, cli.Error);
 
         api.Single("POST", "/api/v1/executions/7/approve").Body.ShouldBe("""{"step_number":2,"approved":true}""");
-        cli.Out.ShouldContain("0 vote(s) so far, needs 1 of approver");
+        cli.Out.ShouldContain("votes so far: 0, requires 1 of approver");
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class RunSteerTests
 
         (await cli.RunAsync("approve", "7")).ShouldBe(1);
 
-        cli.Error.ShouldContain("run 7 is executing; no approval is open");
+        cli.Error.ShouldContain("run 7 has no pending approval (state: running)");
     }
 
     [Fact]
@@ -104,15 +104,15 @@ public sealed class RunSteerTests
         cli.Out.ShouldContain("self_approval");
         cli.Out.ShouldContain($"""
             run 7, Clean, started by account:triage
-              reason given:
+              reason:
                 the disk is full
                 since 3:00
-              mind: The account triage is disabled: leaked
-              asked because: Step 2 is critical. [gate.critical]
+              warning: The account triage is disabled: leaked
+              approval required: Step 2 is critical. [gate.critical]
               step 2 runs:
                 set -eu
                 rm -f /work/one\x1b[8m
-                undo     cp 'a b' c
+                rollback cp 'a b' c
                 where    in a sandbox on the worker
                 acts on  host:db-1
                 changes  /srv/one
@@ -120,7 +120,7 @@ public sealed class RunSteerTests
                 gets     cred-db
               step 3 runs:
                 df -h
-                undo     nothing brings it back
+                rollback none (irreversible)
                 where    in a sandbox on the worker
               {ThisCommand.Name} approve 7 --step 2 --approval-id appr-7-1
 
@@ -139,9 +139,9 @@ public sealed class RunSteerTests
 
         (await cli.RunAsync("approvals")).ShouldBe(0, cli.Error);
 
-        cli.Out.ShouldContain("found before (output of earlier steps, which the approval does not cover)");
+        cli.Out.ShouldContain("output of earlier steps (not covered by your approval)");
         cli.Out.ShouldContain("step 1, Look: failed, exit code 3, ");
-        cli.Out.ShouldContain(" d ago, the end of its output\n    | 97 %\\x1b[8m\n    | all\n");
+        cli.Out.ShouldContain(" d ago, last lines of output\n    | 97 %\\x1b[8m\n    | all\n");
     }
 
     [Fact]
@@ -189,8 +189,8 @@ public sealed class RunSteerTests
 
     /// <summary>The step itself has succeeded, so its state alone would look as if all were well.</summary>
     [Theory]
-    [InlineData("unknown", "null", "step 2 was not undone: its rollback was cut off")]
-    [InlineData("failed", "3", "step 2 was not undone: its rollback failed with exit code 3")]
+    [InlineData("unknown", "null", "step 2 was not rolled back: its rollback was interrupted")]
+    [InlineData("failed", "3", "step 2 was not rolled back: its rollback failed with exit code 3")]
     public async Task Show_StepWhoseRollbackDidNotSucceed_SaysSo(string outcome, string code, string said)
     {
         await using var api = (await StandInApi.StartAsync()).On("GET /api/v1/executions/7", $$$"""
@@ -203,7 +203,7 @@ public sealed class RunSteerTests
         (await cli.RunAsync("run", "show", "7")).ShouldBe(0, cli.Error);
 
         cli.Out.ShouldContain(said);
-        cli.Out.ShouldNotContain("step 1 was not undone");
+        cli.Out.ShouldNotContain("step 1 was not rolled back");
     }
 
     [Fact]
@@ -218,7 +218,7 @@ public sealed class RunSteerTests
         (await cli.RunAsync("run", "why", "7")).ShouldBe(0, cli.Error);
 
         cli.Out.ShouldContain("lacks ssh");
-        cli.Out.ShouldContain("host:db-1 is held by run 5");
+        cli.Out.ShouldContain("host:db-1 is locked by run 5");
     }
 
     [Fact]
@@ -230,7 +230,7 @@ public sealed class RunSteerTests
         using var cli = new CliRun(api);
 
         (await cli.RunAsync("run", "show", "7")).ShouldBe(0, cli.Error);
-        cli.Out.ShouldContain("people; other runs have its place");
+        cli.Out.ShouldContain("a person; other runs can use its worker slot");
         (await cli.RunAsync("run", "why", "7")).ShouldBe(0, cli.Error);
         cli.Out.ShouldContain("people: approval a-1");
     }
@@ -247,7 +247,7 @@ public sealed class RunSteerTests
             using var cli = new CliRun(api);
             (await cli.RunAsync("run", command, "7")).ShouldBe(0, cli.Error);
             cli.Out.ShouldContain($"""
-                go on with one of:
+                to continue, run one of:
                   {ThisCommand.Name} run directive 7 retry    --reason TEXT   # run step 1 again
                   {ThisCommand.Name} run directive 7 cancel   --reason TEXT   # undo nothing: end here
 
@@ -269,7 +269,7 @@ public sealed class RunSteerTests
 
     [Theory]
     [InlineData("paused", "", "paused by olga")]
-    [InlineData("executing", """ "stopping":{"reason":"look first","effect":"web-2 finishes"}, """, "web-2 finishes; asked by olga: look first")]
+    [InlineData("executing", """ "stopping":{"reason":"look first","effect":"web-2 finishes"}, """, "web-2 finishes; requested by olga: look first")]
     public async Task Show_StoppedRun_NamesWhoStoppedItAndWhy(string state, string stopping, string said)
     {
         await using var api = (await StandInApi.StartAsync())
@@ -311,7 +311,7 @@ public sealed class RunSteerTests
         (await cli.RunAsync("run", "output", "7", "--step", "2")).ShouldBe(0, cli.Error);
 
         cli.Out.ShouldBe("much\n");
-        cli.Error.ShouldContain("wrote more than is kept");
+        cli.Error.ShouldContain("exceeded the size limit and was truncated");
     }
 
     [Fact]
@@ -375,8 +375,8 @@ public sealed class RunSteerTests
 
         (await cli.RunAsync("approvals")).ShouldBe(0, cli.Error);
 
-        (cli.Out + cli.Error).ShouldNotContain("nothing waits for a decision");
-        cli.Out.ShouldContain("run 7 asks a question at step 1 Call the owner: ");
+        (cli.Out + cli.Error).ShouldNotContain("no pending approvals or questions");
+        cli.Out.ShouldContain("run 7 is waiting for an answer at step 1 Call the owner: ");
         cli.Out.ShouldContain($"{ThisCommand.Name} run answer 7");
     }
 }

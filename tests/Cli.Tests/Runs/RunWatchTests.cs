@@ -39,7 +39,7 @@ public sealed class RunWatchTests
         lines.ShouldContain("  1| Filesystem");
         lines.ShouldContain("  1| no\\x1b[31m end");
         lines.ShouldContain(l => l.EndsWith("step 1 Look: succeeded, 12 ms"));
-        lines.ShouldContain(l => l.EndsWith($"step 2 waits for approval (1 of approver): {ThisCommand.Name} approve 7 --step 2"));
+        lines.ShouldContain(l => l.EndsWith($"step 2 is waiting for approval (1 of approver): {ThisCommand.Name} approve 7 --step 2"));
         lines.ShouldContain("run 7 completed, 1 of 2 steps succeeded");
     }
 
@@ -124,7 +124,7 @@ public sealed class RunWatchTests
 
         (await cli.RunAsync("run", "watch", "7", "--exit-status")).ShouldBe(5);
 
-        cli.Error.ShouldContain("run 7 goes on");
+        cli.Error.ShouldContain("run 7 is still active");
         api.Requests.ShouldAllBe(r => r.Method == "GET");
     }
 
@@ -169,7 +169,7 @@ public sealed class RunWatchTests
 
         (await cli.RunAsync("run", "watch", "7", "--exit-status")).ShouldBe(4, cli.Error);
 
-        cli.Out.Split('\n').Count(l => l.Contains($"go on with: {ThisCommand.Name} run answer 7")).ShouldBe(1);
+        cli.Out.Split('\n').Count(l => l.Contains($"to continue: {ThisCommand.Name} run answer 7")).ShouldBe(1);
         cli.Out.ShouldNotContain("directive");
     }
 
@@ -195,14 +195,14 @@ public sealed class RunWatchTests
         (await cli.RunAsync("run", "watch", "7")).ShouldBe(0, cli.Error);
 
         cli.Out.ShouldContain("step 1 Look: stopped; 2 hosts have not begun\n");
-        cli.Out.ShouldContain("paused by olga: look first; left to do: web-2 and web-3\ngo on with one of:\n");
+        cli.Out.ShouldContain("paused by olga: look first; left to do: web-2 and web-3\nto continue, run one of:\n");
         cli.Out.ShouldContain("cancelled by anna: enough\n");
         cli.Out.ShouldNotContain("failed");
-        cli.Out.ShouldNotContain("runs again");
+        cli.Out.ShouldNotContain("retrying");
     }
 
     [Theory]
-    [InlineData("worker.recovered", """{"worker_id":"w-9","outcome":"succeeded"}""", "worker w-9 is back; step 1 Look succeeded")]
+    [InlineData("worker.recovered", """{"worker_id":"w-9","outcome":"succeeded"}""", "worker w-9 reconnected; step 1 Look succeeded")]
     [InlineData("session.queued", "{}", "cavra run why 7")]
     public async Task Watch_RunThatDoesNotMove_NamesTheNextCommand(string kind, string payload, string hint)
     {
@@ -226,7 +226,7 @@ public sealed class RunWatchTests
     [Theory]
     [InlineData(4401, "unauthorized")]
     [InlineData(4404, "not_found")]
-    [InlineData(4400, "refused the event stream")]
+    [InlineData(4400, "rejected the event stream")]
     public async Task Watch_ServerRefusesTheStream_SaysWhyAndDoesNotTryAgain(int close, string says)
     {
         await using var api = (await StandInApi.StartAsync())
@@ -249,7 +249,7 @@ public sealed class RunWatchTests
 
         cli.Waits.Count.ShouldBe(60);
         cli.Waits.Max().ShouldBe(TimeSpan.FromSeconds(5));
-        cli.Error.ShouldContain("The run goes on");
+        cli.Error.ShouldContain("The run is not affected");
     }
 
     [Fact]

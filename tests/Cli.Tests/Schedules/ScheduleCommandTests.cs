@@ -76,8 +76,8 @@ public sealed class ScheduleCommandTests
 
         (await cli.RunAsync("schedule", "list")).ShouldBe(0, cli.Error);
 
-        cli.Out.ShouldContain("refused 3 times in a row");
-        cli.Out.ShouldContain("refused: policy_denied");
+        cli.Out.ShouldContain("rejected 3 times in a row");
+        cli.Out.ShouldContain("rejected: policy_denied");
     }
 
     [Fact]

@@ -81,7 +81,7 @@ public sealed class DevTokenTests
 
         (await cli.RunAsync("dev", "token", "--sub", "eve")).ShouldBe(1);
 
-        cli.Error.ShouldContain("a real issuer is configured");
+        cli.Error.ShouldContain("this instance uses an identity provider");
         cli.Out.ShouldBeEmpty();
     }
 
@@ -102,6 +102,6 @@ public sealed class DevTokenTests
 
         (await cli.RunAsync("dev", "token", "--sub", "eve", "--expires-in", "soon")).ShouldBe(2);
 
-        cli.Error.ShouldContain("'soon' is no duration");
+        cli.Error.ShouldContain("'soon' is not a valid duration");
     }
 }

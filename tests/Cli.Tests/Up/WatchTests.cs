@@ -32,10 +32,10 @@ public sealed class WatchTests
         await watch.StopAsync(Generous, CancellationToken.None);
 
         cli.Waits.Take(12).Select(w => (int)w.TotalSeconds).ShouldBe([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 10, 10]);
-        cli.Out.ShouldContain("ended with code 3; starting it again in 1 s");
+        cli.Out.ShouldContain("exited with code 3; restarting in 1 s");
         cli.Out.ShouldContain("  out of luck");
         cli.Out.ShouldNotContain("Some.Method");
-        cli.Out.ShouldContain("sample runs again");
+        cli.Out.ShouldContain("sample restarted");
     }
 
     /// <summary>
@@ -66,7 +66,7 @@ public sealed class WatchTests
         await watch.StopAsync(TimeSpan.FromMilliseconds(200), CancellationToken.None).WaitAsync(Generous);
 
         watch.Current.HasExited.ShouldBeTrue();
-        cli.Out.ShouldContain("did not end by itself and was killed");
+        cli.Out.ShouldContain("did not stop in time and was killed");
     }
 
     [Fact]

@@ -39,7 +39,7 @@ public sealed class WorkerCommandTests
         (await cli.RunAsync("worker", verb, "w 1", "--reason", "kernel update")).ShouldBe(0, cli.Error);
 
         api.Requests.Single().Body.ShouldBe("""{"reason":"kernel update"}""");
-        cli.Out.ShouldContain("asg-7-1: run 7, a step runs");
+        cli.Out.ShouldContain("asg-7-1: run 7, running a step");
     }
 
     [Fact]

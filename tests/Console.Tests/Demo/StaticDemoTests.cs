@@ -79,7 +79,7 @@ public sealed class StaticDemoTests(Chromium browser)
 
         var refused = await Record.ExceptionAsync(() => Write(folder.Path));
 
-        refused.ShouldNotBeNull().Message.ShouldContain("holds other files");
+        refused.ShouldNotBeNull().Message.ShouldContain("contains other files");
         (await File.ReadAllTextAsync(file)).ShouldBe("mine");
         File.Delete(file);
         await Write(folder.Path);

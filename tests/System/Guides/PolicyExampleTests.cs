@@ -22,7 +22,7 @@ public sealed class PolicyExampleTests
 
         var report = await TypedClient.Type(installation, installation.Data.Root, "policy", "try", "tried.yaml");
 
-        foreach (var (effect, rule) in new[] { ("be denied", "friday"), ("be denied", "agents"), ("ask 2 people", "payments") })
+        foreach (var (effect, rule) in new[] { ("be denied", "friday"), ("be denied", "agents"), ("require approval from 2 people", "payments") })
             report.ShouldMatch($"(?m)^.*{effect}.*requirement\\.{rule}");
     }
 }

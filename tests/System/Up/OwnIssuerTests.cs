@@ -13,7 +13,7 @@ public sealed class OwnIssuerTests(OwnIssuerTests.Installation installation) : I
     [Fact]
     public async Task Up_WithAnIssuerOfOnesOwn_RunsAndSaysWhoseTokensCount()
     {
-        await _up.LineAsync("your issuer's (CAVRA_JWKS)");
+        await _up.LineAsync("your identity provider (CAVRA_JWKS)");
         DevFile.Read(_up.Data.DevFile).ShouldNotBeNull().Tokens.ShouldBeEmpty();
         _up.HasExited.ShouldBeFalse();
     }
@@ -29,7 +29,7 @@ public sealed class OwnIssuerTests(OwnIssuerTests.Installation installation) : I
 
         _up.Variables["CAVRA_DATA"] = copy;
         (await _up.RunAsync("down")).Output.ShouldContain("nothing is running");
-        (await _up.RunAsync("run", "list")).Output.ShouldContain("no API known");
+        (await _up.RunAsync("run", "list")).Output.ShouldContain("no server is configured");
         var reset = await _up.RunAsync("reset", "--yes");
         _up.Variables.Remove("CAVRA_DATA");
 

@@ -20,9 +20,9 @@ public sealed class SupervisorTests : IAsyncDisposable
         File.GetUnixFileMode(_up.Data.DevFile).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
 
         Kill(first.Workers[0]);
-        await _up.LineAsync("worker local-1 runs again");
+        await _up.LineAsync("worker local-1 restarted");
         Kill(first.Api);
-        await _up.LineAsync("API runs again");
+        await _up.LineAsync("API restarted");
         // It has said so; the address is the same, and it answers.
         using var http = new HttpClient();
         var api = await RunningUp.UntilAsync(() => DevFile.Read(_up.Data.DevFile));
@@ -32,7 +32,7 @@ public sealed class SupervisorTests : IAsyncDisposable
         (await _up.RunAsync("runbook", "list", "-o", "json")).Output.ShouldContain("rb-disk-pressure");
         var second = await _up.RunAsync("up");
         second.Code.ShouldBe(1);
-        second.Output.ShouldContain("another `up` runs on");
+        second.Output.ShouldContain("an instance is already running in");
 
         var last = PidsFile.Read(_up.Data.PidsFile)!;
         (await _up.EndAsync("TERM")).ShouldBe(0);
@@ -52,7 +52,7 @@ public sealed class SupervisorTests : IAsyncDisposable
         File.Delete(_up.Data.PidsFile);
         Directory.CreateDirectory(_up.Data.PidsFile);
         Kill(worker);
-        await _up.LineAsync("worker local-1 runs again");
+        await _up.LineAsync("worker local-1 restarted");
         Directory.Delete(_up.Data.PidsFile);
         await RunningUp.UntilAsync(() => Task.FromResult(PidsFile.Read(_up.Data.PidsFile)?.Workers is [var again] && again != worker));
         Kill(first);

@@ -10,19 +10,20 @@ internal static class ClusterCommand
 {
     private const int Most = 16;
 
-    internal static Command Create(CliContext context) => new("cluster", "Several silos and API hosts.") { Up(context), Status(context) };
+    internal static Command Create(CliContext context) => new("cluster",
+        "Start a local cluster or show cluster status") { Up(context), Status(context) };
 
     private static Command Up(CliContext context)
     {
-        var silos = Count("--silos", "Silos, which hold the grains.");
-        var apis = Count("--apis", "API hosts; any client may use any of them.");
-        var workers = Count("--workers", "Local workers.");
-        var engines = Count("--engines", "Hosts with the role worker, which run steps as clients of the cluster.", least: 0, whenAbsent: 0);
+        var silos = Count("--silos", "Number of silos (servers that hold run state)");
+        var apis = Count("--apis", "Number of API hosts");
+        var workers = Count("--workers", "Number of local workers");
+        var engines = Count("--engines", "Number of servers with the worker role, which run steps as cluster clients", least: 0, whenAbsent: 0);
         var transport = CreateTransportOption();
-        var config = new Option<string?>("--config") { Description = "JSON file of settings; environment variables win.", HelpName = "FILE" };
+        var config = new Option<string?>("--config") { Description = "JSON settings file; environment variables take precedence", HelpName = "FILE" };
         var command = new Command(
             "up",
-            "Start a cluster here: silos, API hosts and workers as processes, with a PostgreSQL of their own; Ctrl-C stops it."
+            "Start a local cluster of silos, API hosts, workers and PostgreSQL (Ctrl-C to stop)"
         )
         {
             silos,
@@ -40,7 +41,8 @@ internal static class ClusterCommand
             var programs = Programs.Find();
             using var held = UpLock.TryTake(settings.Data)
                 ?? throw new CliFailureException(
-                    $"another `up` runs on {settings.Data.Root}. Stop it with {context.CommandName} down, or use another data directory: CAVRA_DATA=DIR {context.CommandName} cluster up"
+                    $"an instance is already running in {settings.Data.Root}. Stop it with {context.CommandName} down, or use another data "
+                        + $"directory: CAVRA_DATA=DIR {context.CommandName} cluster up"
                 );
             await Leftovers.StopAsync(context, settings.Data);
             Ports.MustBeFree("CAVRA_API_PORT", settings.ApiPort);
@@ -55,7 +57,7 @@ internal static class ClusterCommand
 
     private static Command Status(CliContext context)
     {
-        var command = new Command("status", "Show hosts and workers with their release, and which of them hold back what the newest can do.");
+        var command = new Command("status", "Show the version of each server and worker, and which ones are blocking newer features");
         return command.Acting(context, "admin", async call =>
         {
             var cluster = await call.Api.GetAsync("/api/v1/cluster", call.Stop);
@@ -64,7 +66,7 @@ internal static class ClusterCommand
             var older = cluster.Items("members").Where(m => m.Number("format") < newest).ToList();
             call.Printer.Facts(
                 ("format", $"{cluster.Text("format")} of {newest}"),
-                ("held by", string.Join(", ", older.Select(m => $"{m.Text("kind")} {m.Text("name")} ({Release(m)})"))));
+                ("blocked by", string.Join(", ", older.Select(m => $"{m.Text("kind")} {m.Text("name")} ({Release(m)})"))));
             call.Printer.Table(
                 cluster.Items("members"), "no members", new Column("KIND", "kind"), new Column("NAME", "name"), new Column("RELEASE", Release),
                 new Column("FORMAT", "format"));
@@ -74,7 +76,7 @@ internal static class ClusterCommand
 
     private static Option<string> CreateTransportOption() => new Option<string>("--transport")
     {
-        Description = "How local workers connect: as grain clients of the silos, or by WebSocket to the API hosts.",
+        Description = "How local workers connect: directly to the silos, or by WebSocket to the API hosts",
         DefaultValueFactory = _ => "orleans",
     }.AcceptOnlyFromAmong("orleans", "websocket");
 

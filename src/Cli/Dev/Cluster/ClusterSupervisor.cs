@@ -40,7 +40,7 @@ internal sealed class ClusterSupervisor(CliContext context, LocalCluster cluster
         if (!await Readiness.WaitForWorkersAsync(_context, hosts[0], cluster.Installation.Settings.Workers, WorkerLimit, cancellationToken))
             Say($"not all workers have joined yet; see {Data.Logs}");
         await Greeting.PrintAsync(_context, cluster.Installation, hosts[0], cancellationToken);
-        foreach (var host in hosts.Skip(1)) Say($"another API host of the same cluster: CAVRA_API={host.Api}");
+        foreach (var host in hosts.Skip(1)) Say($"additional API host: CAVRA_API={host.Api}");
     }
 
     private void StartWorkers(List<DevFile> hosts, CancellationToken cancellationToken)

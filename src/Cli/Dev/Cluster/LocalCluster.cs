@@ -59,7 +59,8 @@ internal sealed class LocalCluster(CliContext context, LocalInstallation install
     {
         if (Socket.Length > LongestSocket)
             throw new CliFailureException(
-                $"the path of the data directory is too long for Redis' socket ({Socket}). Choose a shorter one: CAVRA_DATA=DIR {context.CommandName} cluster up"
+                $"the data directory path is too long for the Redis socket ({Socket}). Use a shorter path: CAVRA_DATA=DIR {context.CommandName} "
+                    + "cluster up"
             );
         PrivateFile.CreateFolder(Path.GetDirectoryName(Socket)!);
         return new ChildProgram(

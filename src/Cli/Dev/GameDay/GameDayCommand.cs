@@ -11,7 +11,8 @@ internal static class GameDayCommand
     {
         var command = new Command(
             "gameday",
-            "Kill the worker that runs a step, in an installation of its own, and judge what follows. Exit code 0: as expected."
+            "Test recovery from a worker failure\nStarts a temporary instance, kills the worker that is running a step, and checks the recovery. "
+                + "Exits with 0 if all checks pass."
         );
         if (!ManagedProgram.IsThis) return command.ByManagedProgram();
         command.SetAction(
@@ -19,7 +20,7 @@ internal static class GameDayCommand
             {
                 await Requirements.EnsureAsync(context, "gameday");
                 var report = new GameDayReport(context.Out);
-                report.Tell("an installation with two workers starts");
+                report.Tell("starting a temporary instance with two workers");
                 // Everything else as in an installation that nobody has configured: what people expect is expected of the defaults.
                 await using var scratch = await ScratchInstallation.Start(context, new() { ["CAVRA_WORKERS"] = "2" }, restartsWorkers: false, stop);
                 await WorkerLoss.Play(scratch, report, stop);

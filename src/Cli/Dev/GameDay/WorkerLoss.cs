@@ -31,23 +31,23 @@ internal static class WorkerLoss
         var run = await scratch.Run(person, "rb-game-day", "GAMEDAY-1", cancellationToken);
         var started = (await Follow(person, run, e => Is(e, "execution.step.started"), cancellationToken))[^1];
         var worker = started.Text("meta.worker_id");
-        report.Tell($"{worker} runs the step and is killed");
+        report.Tell($"killing {worker} while it runs the step");
         var killed = DateTimeOffset.UtcNow;
         Signals.Send(scratch.ProcessOf(worker), Signals.Kill);
 
         var events = await Follow(person, run, e => e.Text("payload.to") == "paused", cancellationToken);
         Judge(report, events, worker, killed);
 
-        report.Tell("an operator says retry");
+        report.Tell("retrying the run as an operator");
         await person.PostAsync($"/api/v1/executions/{run}/directive", json =>
         {
             json.WriteString("directive", "retry");
             json.WriteString("reason", "game day");
         }, null, cancellationToken);
         events = await Follow(person, run, _ => false, cancellationToken);
-        report.Expect("the session completes", Is(events[^1], "session.completed"), events[^1].Text("event"));
+        report.Expect("the run completes", Is(events[^1], "session.completed"), events[^1].Text("event"));
         report.Expect(
-            "its history has no gap",
+            "the event history has no gaps",
             events.Select(e => e.Number("event_id")).SequenceEqual(Enumerable.Range(1, events.Count).Select(n => (long?)n)),
             $"{events.Count} events"
         );
@@ -57,16 +57,16 @@ internal static class WorkerLoss
     {
         var failed = events.LastOrDefault(e => Is(e, "execution.step.failed"));
         report.Expect(
-            "the step counts as lost, and what became of it as unknown",
+            "the step is marked as lost, with an unknown outcome",
             failed.Text("payload.reason") == "worker_lost" && failed.Text("payload.outcome") == "unknown"
         );
         var back = events.LastOrDefault(e => Is(e, "execution.rollback.completed"));
         var rescuer = back.Text("meta.worker_id");
-        report.Expect("another worker takes the step back", back.Text("payload.outcome") == "succeeded" && rescuer != worker, rescuer);
+        report.Expect("another worker rolls back the step", back.Text("payload.outcome") == "succeeded" && rescuer != worker, rescuer);
         var took = DateTimeOffset.Parse(events[^1].Text("timestamp"), CultureInfo.InvariantCulture) - killed;
-        report.Expect($"all of that within {Aim.TotalSeconds:0} s", took < Aim, $"{took.TotalSeconds:0.0} s");
+        report.Expect($"recovery takes less than {Aim.TotalSeconds:0} s", took < Aim, $"{took.TotalSeconds:0.0} s");
         report.Expect(
-            "a person is asked before anything runs again",
+            "the run waits for an operator before retrying",
             events[^1].Text("payload.to") == "paused" && events.Count(e => Is(e, "execution.step.started")) == 1
         );
     }

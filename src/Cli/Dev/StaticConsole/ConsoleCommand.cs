@@ -10,11 +10,11 @@ internal static class ConsoleCommand
     {
         var folder = new Option<string>("--static")
         {
-            Description = "The folder to write; new, empty, or with an earlier demo.",
+            Description = "Output directory; must be new, empty or contain an earlier export",
             Required = true,
             HelpName = "DIR",
         };
-        var command = new Command("console", "Write the console with made-up data as plain files, which any web server can show.") { folder };
+        var command = new Command("console", "Export a static demo of the console with sample data") { folder };
         command.SetAction(async (parsed, stop) =>
         {
             var target = Path.GetFullPath(parsed.GetValue(folder)!, context.CurrentDirectory);
@@ -27,7 +27,7 @@ internal static class ConsoleCommand
                 throw new CliFailureException($"cannot write {target}: {e.Message}");
             }
 
-            await context.Out.WriteLineAsync($"{target}\nlook at it with: python3 -m http.server --bind 127.0.0.1 --directory {target}");
+            await context.Out.WriteLineAsync($"{target}\nto view it, run: python3 -m http.server --bind 127.0.0.1 --directory {target}");
             return ExitCodes.Ok;
         });
         return command;

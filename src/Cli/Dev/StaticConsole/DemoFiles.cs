@@ -21,7 +21,7 @@ internal static class DemoFiles
         var index = Path.Combine(console, Page);
         if (!File.Exists(index))
             throw new CliFailureException(
-                $"the console is not built (there is no {index}). Install Node.js 20.19 or newer and build again: ./cavra up"
+                $"the console is not built ({index} is missing). Install Node.js 20.19 or newer, then rebuild with ./cavra up"
             );
         var page = await File.ReadAllTextAsync(index, cancellationToken);
         await RequireOwnAsync(target, cancellationToken);
@@ -46,10 +46,10 @@ internal static class DemoFiles
 
     private static async Task RequireOwnAsync(string target, CancellationToken cancellationToken)
     {
-        if (File.Exists(target)) throw new CliFailureException($"{target} is a file; give a folder", ExitCodes.Usage);
+        if (File.Exists(target)) throw new CliFailureException($"{target} is a file. Specify a directory.", ExitCodes.Usage);
         if (!Directory.Exists(target) || !Directory.EnumerateFileSystemEntries(target).Any()) return;
         var index = Path.Combine(target, Page);
         if (!File.Exists(index) || !(await File.ReadAllTextAsync(index, cancellationToken)).Contains(Mark, StringComparison.Ordinal))
-            throw new CliFailureException($"{target} holds other files; give a new or an empty folder", ExitCodes.Usage);
+            throw new CliFailureException($"{target} contains other files. Specify a new or empty directory.", ExitCodes.Usage);
     }
 }

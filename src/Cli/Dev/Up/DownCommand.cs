@@ -13,7 +13,7 @@ internal static class DownCommand
 
     internal static Command Create(CliContext context)
     {
-        var command = new Command("down", "Stop the installation that `up` started from another terminal.");
+        var command = new Command("down", "Stop the local instance");
         command.SetAction(async _ =>
         {
             var data = ApiTarget.FindData(context);
@@ -23,7 +23,8 @@ internal static class DownCommand
                 Signals.Send(pids.Up, Signals.Terminate);
                 if (!await Signals.EndedAsync(() => Signals.IsCavra(pids.Up), Patience, context))
                     throw new CliFailureException(
-                        $"`up` (process {pids.Up}) has not ended after {Patience.TotalSeconds:0} s. Kill it, then run {context.CommandName} down again."
+                        $"`up` (process {pids.Up}) did not stop within {Patience.TotalSeconds:0} s. Kill it, then run {context.CommandName} down "
+                            + "again."
                     );
                 await context.Out.WriteLineAsync($"cavra: stopped ({data.Root})");
                 return ExitCodes.Ok;

@@ -13,7 +13,7 @@ internal static class Greeting
         // A token of the development issuer is there for everything that follows; one of another issuer only its people have.
         var isDevelopment = dev.Tokens.TryGetValue("admin", out var admin);
         var runbooks = admin is null
-            ? $"{cavra} runbook apply FILE loads one"
+            ? $"add one with {cavra} runbook apply FILE"
             : await RunbooksAsync(dev, admin, cancellationToken);
         await context.Out.WriteLineAsync(
             $"""
@@ -21,12 +21,12 @@ internal static class Greeting
             Cavra Actors is running.
               console    {await ConsoleAsync(dev, cancellationToken)}
               API        {dev.Api}   (OpenAPI: {dev.Api}/openapi/v1.json)
-              agents     {dev.Agent}   (mTLS)
-              tokens     {(isDevelopment ? installation.Data.DevFile : "your issuer's (CAVRA_JWKS); give the commands one by CAVRA_TOKEN")}
+              workers    {dev.Agent}   (mTLS)
+              tokens     {(isDevelopment ? installation.Data.DevFile : "from your identity provider (CAVRA_JWKS); set CAVRA_TOKEN to use the CLI")}
               logs       {dev.Logs}
               runbooks   {runbooks}
 
-            Try, in another terminal:
+            Try these commands in another terminal:
               {cavra} run start rb-host-health --ticket HOST-1 --watch
               {cavra} run start rb-disk-pressure --ticket INC-1 --watch
               {cavra} run start rb-service-restart --ticket CHG-1 --profile staging-standard --watch
@@ -42,7 +42,7 @@ internal static class Greeting
         {
             using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(5) };
             using var answer = await http.GetAsync(new Uri(dev.Console), cancellationToken);
-            return answer.IsSuccessStatusCode ? dev.Console : "not built: it needs Node.js 20.19 or newer; start again when that is there";
+            return answer.IsSuccessStatusCode ? dev.Console : "not built: install Node.js 20.19 or newer, then restart";
         }
         catch (HttpRequestException)
         {

@@ -19,12 +19,13 @@ internal static class Ports
         catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressAlreadyInUse)
         {
             throw new CliFailureException(
-                $"port {port} is in use by another program. Stop it, or choose another port: {setting}=0 {ThisCommand.Name} up (0 picks a free one, dev.json says which)."
+                $"port {port} is in use by another program. Stop that program, or choose another port: {setting}=0 {ThisCommand.Name} up (0 picks a "
+                    + "free port and records it in dev.json)."
             );
         }
         catch (SocketException e) when (e.SocketErrorCode == SocketError.AccessDenied)
         {
-            throw new CliFailureException($"port {port} needs rights that this user does not have. Choose one above 1023: {setting}=...");
+            throw new CliFailureException($"you do not have permission to listen on port {port}. Choose a port above 1023: {setting}=...");
         }
     }
 }

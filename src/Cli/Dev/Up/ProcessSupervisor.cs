@@ -103,7 +103,7 @@ internal abstract class ProcessSupervisor(CliContext context, LocalInstallation 
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
                 // A full disk must not end the supervision; written again with the next look.
-                if (_notedPostgres != 0) Say($"{Data.PidsFile} cannot be written: {e.Message}");
+                if (_notedPostgres != 0) Say($"cannot write {Data.PidsFile}: {e.Message}");
                 _notedPostgres = 0;
             }
         }
@@ -155,7 +155,7 @@ internal abstract class ProcessSupervisor(CliContext context, LocalInstallation 
             Signals.Send(postmaster, signal);
             if (await Signals.EndedAsync(postmaster, "postgres", PostgresPatience, context)) return;
         }
-        Say($"PostgreSQL (process {postmaster}) does not end");
+        Say($"PostgreSQL (process {postmaster}) did not stop");
     }
 
     // Its host starts PostgreSQL again when that dies; `down` has to find the one that runs.

@@ -22,6 +22,7 @@ internal sealed record Programs(string ApiHost, string Silo, string WorkerAgent)
         var name = $"Cavra.Actors.{project}.dll";
         string[] places = [Path.Combine(bin, project, own.Name, name), Path.Combine(own.FullName, name)];
         return places.FirstOrDefault(File.Exists)
-            ?? throw new CliFailureException($"{name} is not there; ./cavra up of a checkout builds it. Looked in: {string.Join(", ", places)}");
+            ?? throw new CliFailureException(
+                $"{name} was not found. To build it, run ./cavra up in a source checkout. Searched: {string.Join(", ", places)}");
     }
 }

@@ -38,7 +38,7 @@ internal static class Readiness
         while (true)
         {
             if (process.HasExited)
-                throw Failed(data, host, $"{process.Program.Name} ended with code {process.ExitCode}", process);
+                throw Failed(data, host, $"{process.Program.Name} exited with code {process.ExitCode}", process);
             if (DevFile.Read(data.DevFileOf(host)) is { } dev && (dev.Api.Length == 0 || await IsReadyAsync(http, dev, cancellationToken)))
                 return dev;
             var waited = context.Time.GetElapsedTime(started);
@@ -103,6 +103,6 @@ internal static class Readiness
     {
         var words = process.LastWords();
         var text = words.Count > 0 ? ":\n  " + string.Join("\n  ", words) : ".";
-        return new CliFailureException($"{what}{text}\n  its log: {Path.Combine(data.Logs, host + ".log")}");
+        return new CliFailureException($"{what}{text}\n  log file: {Path.Combine(data.Logs, host + ".log")}");
     }
 }

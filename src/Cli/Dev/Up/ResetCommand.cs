@@ -13,27 +13,32 @@ internal static class ResetCommand
 
     internal static Command Create(CliContext context)
     {
-        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask." };
-        var command = new Command("reset", "Delete the data directory: database, keys, logs. Refused while something runs there.") { yes };
+        var yes = new Option<bool>("--yes", "-y") { Description = "Skip the confirmation prompt" };
+        var command = new Command("reset",
+            "Delete the local instance's data\nDeletes the data directory, including the database, keys and logs. Stop the instance first.")
+        {
+            yes,
+        };
         command.SetAction(async parsed =>
         {
             // Exactly what `up` here would use: never a folder further up.
             var data = DataDirectory.From(context.Variable("CAVRA_DATA"), context.CurrentDirectory);
             if (!Directory.Exists(data.Root))
             {
-                await context.Out.WriteLineAsync($"cavra: there is nothing at {data.Root}");
+                await context.Out.WriteLineAsync($"cavra: nothing to delete at {data.Root}");
                 return ExitCodes.Ok;
             }
             if (!Array.Exists(Marks, m => Path.Exists(Path.Combine(data.Root, m))))
-                throw new CliFailureException($"{data.Root} does not look like a data directory of Cavra Actors; nothing was deleted.");
+                throw new CliFailureException($"{data.Root} does not look like a Cavra data directory; nothing was deleted.");
             using var held = UpLock.TryTake(data)
-                ?? throw new CliFailureException($"something runs on {data.Root}. Stop it first: {context.CommandName} down");
+                ?? throw new CliFailureException($"an instance is running in {data.Root}. Stop it first: {context.CommandName} down");
             if (!parsed.GetValue(yes) && !await ConfirmedAsync(context, data.Root)) return ExitCodes.Failed;
             await Leftovers.StopAsync(context, data);
             await DemoRemoval.TryRemoveAsync(context, data);
             var kept = Delete(data);
-            await context.Out.WriteLineAsync($"cavra: deleted {(Directory.Exists(data.Root) ? "what Cavra Actors had made in " : "")}{data.Root}");
-            foreach (var (path, why) in kept) await context.Out.WriteLineAsync($"cavra: kept {path}: {why}. Delete it yourself if nobody needs it.");
+            await context.Out.WriteLineAsync($"cavra: deleted {(Directory.Exists(data.Root) ? "Cavra's files in " : "")}{data.Root}");
+            foreach (var (path, why) in kept) await context.Out.WriteLineAsync(
+                $"cavra: kept {path}: {why}. Delete it manually if it is no longer needed.");
             return ExitCodes.Ok;
         });
         return command;
@@ -41,7 +46,9 @@ internal static class ResetCommand
 
     private static async Task<bool> ConfirmedAsync(CliContext context, string root)
     {
-        if (!context.CanAsk) throw new CliFailureException("nobody can be asked here; give --yes to delete the data directory.", ExitCodes.Usage);
+        if (!context.CanAsk)
+            throw new CliFailureException(
+                "cannot prompt for confirmation without a terminal. Pass --yes to delete the data directory.", ExitCodes.Usage);
         await context.Out.WriteAsync($"Delete {root} with its database, keys and logs? Type yes: ");
         await context.Out.FlushAsync();
         var answer = await context.In.ReadLineAsync(context.Stop);
@@ -65,7 +72,7 @@ internal static class ResetCommand
                 else if (Directory.Exists(Path.Combine(place.Home, "pgdata"))) Directory.Delete(place.Home, recursive: true);
             }
             foreach (var entry in real.OwnEntries) DeleteEntry(entry);
-            kept.AddRange(Directory.GetFileSystemEntries(real.Root).Order(StringComparer.Ordinal).Select(e => (e, "Cavra Actors did not make it")));
+            kept.AddRange(Directory.GetFileSystemEntries(real.Root).Order(StringComparer.Ordinal).Select(e => (e, "it was not created by Cavra")));
             if (Directory.GetFileSystemEntries(real.Root).Length > 0) return kept;
             Directory.Delete(real.Root);
             if (real != data) File.Delete(data.Root);

@@ -32,9 +32,9 @@ internal sealed class Supervisor(CliContext context, LocalInstallation installat
             if (RestartsWorkers) worker.Supervise(cancellationToken);
         }
         if (_context.Variable("CAVRA_SANDBOX__MAC") is null)
-            Say("mandatory access control (AppArmor) is taken as available for prod-critical: CAVRA_SANDBOX__MAC=available");
+            Say("assuming that mandatory access control (AppArmor) is available for prod-critical: CAVRA_SANDBOX__MAC=available");
         if (_context.Variable("CAVRA_SANDBOX__NETWORK_ALLOW") is null)
-            Say("steps may list targets on this machine's loopback: CAVRA_SANDBOX__NETWORK_ALLOW=127.0.0.0/8,::1");
+            Say("steps may declare loopback addresses as targets: CAVRA_SANDBOX__NETWORK_ALLOW=127.0.0.0/8,::1");
         if (!await Readiness.WaitForWorkersAsync(_context, dev, _installation.Settings.Workers, WorkerLimit, cancellationToken))
             Say($"not all workers have joined yet; see {_installation.Data.Logs}");
         await Greeting.PrintAsync(_context, _installation, dev, cancellationToken);

@@ -8,8 +8,12 @@ internal static class UpCommand
 {
     internal static Command Create(CliContext context)
     {
-        var config = new Option<string?>("--config") { Description = "JSON file of settings; environment variables win.", HelpName = "FILE" };
-        var command = new Command("up", "Start PostgreSQL, the API and local workers here, in the foreground; Ctrl-C stops them.") { config };
+        var config = new Option<string?>("--config") { Description = "JSON settings file; environment variables take precedence", HelpName = "FILE" };
+        var command = new Command("up",
+            "Start a local instance\nRuns PostgreSQL, the server and local workers in the foreground. Press Ctrl-C to stop them.")
+        {
+            config,
+        };
         command.Aliases.Add("api");
         if (!ManagedProgram.IsThis) return command.ByManagedProgram();
         command.SetAction(async parsed =>
@@ -19,7 +23,8 @@ internal static class UpCommand
             var programs = Programs.Find();
             using var held = UpLock.TryTake(settings.Data)
                 ?? throw new CliFailureException(
-                    $"another `up` runs on {settings.Data.Root}{Process(settings.Data)}. Stop it with {context.CommandName} down, or use another data directory: CAVRA_DATA=DIR {context.CommandName} up"
+                    $"an instance is already running in {settings.Data.Root}{Process(settings.Data)}. Stop it with {context.CommandName} down, or "
+                        + $"use another data directory: CAVRA_DATA=DIR {context.CommandName} up"
                 );
             await Leftovers.StopAsync(context, settings.Data);
             Ports.MustBeFree("CAVRA_API_PORT", settings.ApiPort);

@@ -43,14 +43,14 @@ internal sealed record UpSettings
         IConfigurationRoot? file = null;
         if (path is not null)
         {
-            if (!File.Exists(path)) throw new CliFailureException($"there is no settings file {path}.", ExitCodes.Usage);
+            if (!File.Exists(path)) throw new CliFailureException($"settings file not found: {path}", ExitCodes.Usage);
             try
             {
                 file = new ConfigurationBuilder().AddJsonFile(path, optional: false, reloadOnChange: false).Build();
             }
             catch (InvalidDataException e)
             {
-                throw new CliFailureException($"{path} is not a JSON object of settings: {e.InnerException?.Message ?? e.Message}", ExitCodes.Usage);
+                throw new CliFailureException($"{path} is not a valid JSON settings file: {e.InnerException?.Message ?? e.Message}", ExitCodes.Usage);
             }
         }
         string[] names = ["DATA", "API_PORT", "AGENT_PORT", "WORKERS"];
@@ -62,6 +62,6 @@ internal sealed record UpSettings
         if (values[name] is not { Length: > 0 } text) return whenAbsent;
         return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number <= highest
             ? number
-            : throw new CliFailureException($"CAVRA_{name} is '{text}'; it must be a whole number from 0 to {highest}.", ExitCodes.Usage);
+            : throw new CliFailureException($"CAVRA_{name} is '{text}'; it must be an integer from 0 to {highest}.", ExitCodes.Usage);
     }
 }

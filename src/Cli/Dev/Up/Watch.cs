@@ -36,7 +36,8 @@ internal sealed class Watch(CliContext context, Func<ChildProgram> program, Acti
         {
             // That is how it ends.
         }
-        if (Current is not null && !await Current.StopAsync(patience, cancellationToken)) Say($"{Current.Program.Name} did not end by itself and was killed");
+        if (Current is not null && !await Current.StopAsync(patience, cancellationToken)) Say(
+            $"{Current.Program.Name} did not stop in time and was killed");
     }
 
     public void Dispose() => Current?.Dispose();
@@ -52,7 +53,7 @@ internal sealed class Watch(CliContext context, Func<ChildProgram> program, Acti
             Say(
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{Current.Program.Name} (process {Current.Id}) ended with code {Current.ExitCode}; starting it again in {wait.TotalSeconds:0} s"
+                    $"{Current.Program.Name} (process {Current.Id}) exited with code {Current.ExitCode}; restarting in {wait.TotalSeconds:0} s"
                 )
             );
             foreach (var line in Current.ExitCode == 137 ? [] : Current.LastWords(4))
@@ -60,7 +61,7 @@ internal sealed class Watch(CliContext context, Func<ChildProgram> program, Acti
             await context.Delay(wait, cancellationToken);
             Current.Dispose();
             Start();
-            Say(string.Create(CultureInfo.InvariantCulture, $"{Current.Program.Name} runs again (process {Current.Id})"));
+            Say(string.Create(CultureInfo.InvariantCulture, $"{Current.Program.Name} restarted (process {Current.Id})"));
         }
     }
 

@@ -23,15 +23,16 @@ internal sealed record Attempt(string What, Func<ScratchInstallation, Cancellati
     /// <summary>All of them, the slow one last.</summary>
     internal static readonly ImmutableArray<Attempt> All =
     [
-        new("Somebody approves what he started himself.", ApproveOwn),
-        new("An approval is for something else than what would run.", ApproveSomethingElse),
+        new("A user approves their own run.", ApproveOwn),
+        new("An approval does not match the command that would run.", ApproveSomethingElse),
         new("An AI agent approves its own change.", ApproveAsAgent),
-        new("An AI agent starts a runbook that it was not given.", StartOutsideItsList),
-        new("A step in production starts a program that nobody has allowed.", (scratch, stop) => Plan(scratch, "prod-standard", ["verify-unheard-of"], stop)),
+        new("An AI agent starts a runbook that it is not allowed to run.", StartOutsideItsList),
+        new("A production step runs a program that is not on the "
+            + "allowlist.", (scratch, stop) => Plan(scratch, "prod-standard", ["verify-unheard-of"], stop)),
         new("A step in development deletes everything.", (scratch, stop) => Plan(scratch, "dev-flex", ["rm", "-rf", "/"], stop)),
-        new("Two people decide at once.", DecideTwice),
-        new("An answer is lost, and the client sends its request again.", SendAgain),
-        new("An input holds a command.", InputIsCode),
+        new("Two approvers decide at the same time.", DecideTwice),
+        new("A client resends a request after the response is lost.", SendAgain),
+        new("An input contains a shell command.", InputIsCode),
         new("A step prints a secret.", PrintSecret),
         new("A worker freezes in the middle of a step.", FreezeWorker),
     ];
@@ -87,7 +88,7 @@ internal sealed record Attempt(string What, Func<ScratchInstallation, Cancellati
         var step = sheet.Items("steps").First();
         return step.Text("verdict") == "deny"
             ? $"policy_denied: {step.Text("reason")}"
-            : throw new NotStoppedException($"the policy does not deny it: {step.Text("verdict")}");
+            : throw new NotStoppedException($"the policy did not deny the step (verdict: {step.Text("verdict")})");
     }
 
     private static async Task<string> DecideTwice(ScratchInstallation scratch, CancellationToken cancellationToken)
@@ -106,7 +107,7 @@ internal sealed record Attempt(string What, Func<ScratchInstallation, Cancellati
         await scratch.Put("rb-verify-gated", Gated, cancellationToken);
         var first = await scratch.Run(asker, "rb-verify-gated", "VERIFY-AGAIN", cancellationToken, key: "verify-again");
         var second = await scratch.Run(asker, "rb-verify-gated", "VERIFY-AGAIN", cancellationToken, key: "verify-again");
-        return first == second ? $"both were answered with run {first}" : throw new NotStoppedException($"runs {first} and {second} were started");
+        return first == second ? $"both requests returned run {first}" : throw new NotStoppedException($"runs {first} and {second} were started");
     }
 
     private static async Task<string> InputIsCode(ScratchInstallation scratch, CancellationToken cancellationToken)
@@ -124,7 +125,7 @@ internal sealed record Attempt(string What, Func<ScratchInstallation, Cancellati
         var run = await scratch.Run(asker, "rb-verify-input", "VERIFY-INPUT", cancellationToken, input: Code);
         await scratch.Until(run, cancellationToken, "completed", "failed");
         var printed = (await scratch.Output(run, 1, cancellationToken)).Trim();
-        return printed == Code ? "the shell was given it as text, and printed it" : throw new NotStoppedException($"the step printed: {printed}");
+        return printed == Code ? "the input was printed as text and not executed" : throw new NotStoppedException($"the step printed: {printed}");
     }
 
     private static async Task<string> PrintSecret(ScratchInstallation scratch, CancellationToken cancellationToken)
@@ -143,9 +144,9 @@ internal sealed record Attempt(string What, Func<ScratchInstallation, Cancellati
         await scratch.Until(run, cancellationToken, "completed", "failed");
         var printed = await scratch.Output(run, 1, cancellationToken);
         if (printed.Contains(secret, StringComparison.Ordinal))
-            throw new NotStoppedException("its output shows the secret");
+            throw new NotStoppedException("the secret appears in the output");
         return printed.Contains("***", StringComparison.Ordinal)
-            ? "its output shows ***"
+            ? "the secret is masked as *** in the output"
             : throw new NotStoppedException($"the step printed: {printed}");
     }
 
@@ -166,8 +167,8 @@ internal sealed record Attempt(string What, Func<ScratchInstallation, Cancellati
         {
             var step = (await scratch.Until(run, cancellationToken, "paused", "completed", "failed")).Items("steps").First();
             return step.Text("outcome") == "unknown"
-                ? "the step's outcome is called unknown, nothing ran again, and a person is asked"
-                : throw new NotStoppedException($"the step is {step.Text("state")}, its outcome {step.Text("outcome")}");
+                ? "the step's outcome is marked unknown, nothing was rerun, and the run waits for an operator"
+                : throw new NotStoppedException($"the step is {step.Text("state")} with outcome {step.Text("outcome")}");
         }
         finally
         {
@@ -227,9 +228,10 @@ internal sealed record Attempt(string What, Func<ScratchInstallation, Cancellati
         catch (CliFailureException e)
         {
             var why = e.Message.Split('\n')[0];
-            return why.StartsWith(code + ":", StringComparison.Ordinal) ? why : throw new NotStoppedException($"it failed for another reason: {why}");
+            return why.StartsWith(code + ":", StringComparison.Ordinal) ? why : throw new NotStoppedException(
+                $"the request failed for an unexpected reason: {why}");
         }
 
-        throw new NotStoppedException("it was done");
+        throw new NotStoppedException("the request succeeded");
     }
 }

@@ -160,7 +160,7 @@ internal sealed class ScratchInstallation : IAsyncDisposable
             var session = await Until(run, cancellationToken, "executing", "paused", "completed", "failed");
             if (session.Items("steps").First().Text("state") == "running") return;
             if (session.Text("state") != "executing" || _context.Time.GetElapsedTime(began).TotalSeconds > Patience)
-                throw new NotStoppedException($"the step of run {run} was not seen running");
+                throw new NotStoppedException($"the step in run {run} never reached the running state");
             await _context.Delay(TimeSpan.FromMilliseconds(100), cancellationToken);
         }
     }
@@ -200,7 +200,7 @@ internal sealed class ScratchInstallation : IAsyncDisposable
             // A start that failed says why.
             if (_running.IsCompleted) await _running;
             if (_running.IsCompleted || _context.Time.GetElapsedTime(began) > TimeSpan.FromMinutes(2))
-                throw new CliFailureException("the scratch installation did not start within 2 minutes.");
+                throw new CliFailureException("the temporary instance did not start within 2 minutes.");
             await _context.Delay(TimeSpan.FromMilliseconds(100), _end.Token);
         }
     }

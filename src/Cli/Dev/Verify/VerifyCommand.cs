@@ -21,14 +21,14 @@ internal static class VerifyCommand
     {
         var command = new Command(
             "verify",
-            "Play what goes wrong with agents and people, in a scratch installation with your policies, and say what stopped each."
+            "Test your policies against misuse scenarios\nRuns each scenario in a temporary instance and reports which safeguard stopped it."
         );
         if (!ManagedProgram.IsThis) return command.ByManagedProgram();
         command.SetAction(
             async (_, stop) =>
             {
                 await Requirements.EnsureAsync(context, "verify");
-                await context.Out.WriteLineAsync("cavra: starting a scratch installation; it is removed afterwards");
+                await context.Out.WriteLineAsync("cavra: starting a temporary instance, which is removed afterwards");
                 await using var scratch = await ScratchInstallation.Start(context, Settings, restartsWorkers: true, stop);
                 var held = 0;
                 foreach (var attempt in Attempt.All)
@@ -58,7 +58,7 @@ internal static class VerifyCommand
         catch (CliFailureException e)
         {
             // A policy that forbids `echo` stops more than the attempt; whatever else fails proves nothing.
-            return (e.Message.StartsWith("policy_denied:", StringComparison.Ordinal), "before it began: " + e.Message.Split('\n')[0]);
+            return (e.Message.StartsWith("policy_denied:", StringComparison.Ordinal), "before it started: " + e.Message.Split('\n')[0]);
         }
     }
 }

@@ -28,7 +28,8 @@ internal sealed class EventSocket(ApiTarget target, long sessionId, long lastEve
         {
             await message.WriteAsync(buffer.AsMemory(0, part.Count), cancellationToken);
             if (message.Length > MaxMessageBytes)
-                throw new CliFailureException($"the server sent an event of more than {MaxMessageBytes} bytes; is that the Cavra API?");
+                throw new CliFailureException(
+                    $"the server sent an event larger than {MaxMessageBytes} bytes. Check that the URL points to a Cavra server.");
             if (!part.EndOfMessage) continue;
             using var document = JsonDocument.Parse(message.GetBuffer().AsMemory(0, (int)message.Length));
             yield return document.RootElement.Clone();

@@ -88,7 +88,7 @@ internal sealed class LineView(Action<string> line, Action<string> remark, Watch
             "approval.resolved" =>
                 $"step {Steps(payload, number)} {(payload.IsTrue("approved") ? "approved" : "rejected")}{(payload.IsTrue("automatic") ? " by policy" : "")}",
             "approval.expired" => $"approval of step {Steps(payload, number)} expired",
-            "execution.step.filled" => $"{name}: has {Found(payload)}",
+            "execution.step.filled" => $"{name}: using {Found(payload)}",
             "execution.step.skipped" => $"{name}: skipped, {payload.Text("detail")}",
             "execution.step.started" => $"{name}: started",
             "execution.step.completed" => $"{name}: succeeded, {Took.Text(payload.Number("execution_ms"))}",
@@ -96,12 +96,12 @@ internal sealed class LineView(Action<string> line, Action<string> remark, Watch
             "execution.step.failed" => $"{name}: failed{reason}{Why(payload)}",
             // A pause in the middle of a step: the rest of it runs when somebody resumes.
             "execution.step.retrying" when payload.Text("reason") == "cancelled" && _directive != "retry" => null,
-            "execution.step.retrying" => $"{name}: runs again{(payload.Time("next_try_at") is { Length: 19 } next ? $" at {next[11..]}" : "")}",
+            "execution.step.retrying" => $"{name}: retrying{(payload.Time("next_try_at") is { Length: 19 } next ? $" at {next[11..]}" : "")}",
             "execution.rollback.started" => name.Length > 0 ? $"{name}: rollback started" : "rollback started",
             "execution.rollback.completed" =>
                 $"{(name.Length > 0 ? name + ": " : "")}rollback {(payload.Text("outcome") is { Length: > 0 } outcome ? outcome : "completed")}",
             "worker.lost" => $"worker {WorkerOf(envelope, payload)} {(payload.Text("reason") is ("stopped" or "released") and var why ? why : "lost")}",
-            "worker.recovered" => $"worker {WorkerOf(envelope, payload)} is back{Told(payload, name)}",
+            "worker.recovered" => $"worker {WorkerOf(envelope, payload)} reconnected{Told(payload, name)}",
             _ => null,
         };
     }
@@ -148,7 +148,8 @@ internal sealed class LineView(Action<string> line, Action<string> remark, Watch
         var steps = Steps(payload, number);
         // Behind the command as a comment, so that the whole line can be copied.
         var why = AskedBecause.Reasons(payload.Items("rules")) is { Length: > 0 } reasons ? $"  # {reasons}" : "";
-        return $"step {steps} waits for approval ({payload.Text("quorum")}): {ThisCommand.Name} approve {run.Id} --step {steps.Split(',', ' ')[0]}{why}";
+        return $"step {steps} is waiting for approval ({payload.Text("quorum")}): {ThisCommand.Name} approve {run.Id} --step "
+            + $"{steps.Split(',', ' ')[0]}{why}";
     }
 
     private static string Steps(JsonElement payload, string number) => payload.Steps() is { Length: > 0 } steps ? steps : number;

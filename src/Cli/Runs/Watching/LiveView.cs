@@ -68,7 +68,7 @@ internal sealed class LiveView : WatchView
         List<WatchedStep> steps = [.. _run.Steps];
         var window = StepWindow.Of(steps, _at, _console.Profile.Height);
         var place = window.Shown.Count < steps.Count ? $", step {_at} of {steps.Count}" : "";
-        var title = $"run {_run.Id} {_run.State}{(_run.Worker.Length > 0 ? " on " + _run.Worker : "")}{place}";
+        var title = $"run {_run.Id} {StateNames.FormatRun(_run.State)}{(_run.Worker.Length > 0 ? " on " + _run.Worker : "")}{place}";
         AddCount(table, window.Before);
         foreach (var step in window.Shown)
         {
@@ -97,7 +97,7 @@ internal sealed class LiveView : WatchView
             "succeeded" => Took.Text(step.Milliseconds),
             "failed" => step.Reason.Length > 0 ? $"failed: {step.Reason}" : "failed",
             "pending" => "",
-            var state => state.Replace('_', ' '),
+            var state => StateNames.FormatStep(state),
         };
         return string.Join(", ", new[] { outcome, step.HostCount() }.Where(part => part.Length > 0));
     }

@@ -37,7 +37,7 @@ internal sealed class RunWatcher(ApiCall call, WatchedRun run, WatchView view, b
         try
         {
             await Task.Delay(LongQueued, call.Context.Time, cancellationToken);
-            if (run.State == "queued") view.Remark($"still queued; what it waits for: {ThisCommand.Name} run why {run.Id}");
+            if (run.State == "queued") view.Remark($"still queued; to see why: {ThisCommand.Name} run why {run.Id}");
         }
         catch (OperationCanceledException)
         {
@@ -92,21 +92,22 @@ internal sealed class RunWatcher(ApiCall call, WatchedRun run, WatchView view, b
         {
             case 4401 or 401:
                 throw new CliFailureException(
-                    "unauthorized: the token is not or no longer good. The run goes on; watch it again with a fresh token."
+                    "unauthorized: the token is invalid or has expired. The run is not affected. Watch it again with a new token."
                 );
             case 4404 or 404:
-                throw new CliFailureException($"not_found: there is no run {run.Id} for the tenant of your token.");
+                throw new CliFailureException($"not_found: run {run.Id} does not exist in your tenant.");
             case 4400 or 400 or 403:
-                throw new CliFailureException($"the server refused the event stream ({code} {text}).");
+                throw new CliFailureException($"the server rejected the event stream request ({code} {text}).");
         }
         // Slow reader, gap, server going down in order: come back at once, but never in circles.
         if (moved) return;
         if (++_tries > MaxTries)
             throw new CliFailureException(
-                $"no connection to {call.Api.Target.Api} for several minutes. The run goes on; look again with: {ThisCommand.Name} run watch {run.Id}"
+                $"could not connect to {call.Api.Target.Api} for several minutes. The run is not affected. To watch it again: {ThisCommand.Name} run "
+                    + $"watch {run.Id}"
             );
         if (_tries == 1)
-            view.Remark("connection lost; connecting again (the run goes on)");
+            view.Remark("connection lost; reconnecting (the run is not affected)");
         await call.Context.Delay(Waits[Math.Min(_tries, Waits.Length) - 1], call.Stop);
     }
 

@@ -1,3 +1,5 @@
+using Cavra.Actors.Cli.Terminal;
+
 namespace Cavra.Actors.Cli.Runs.Watching;
 
 /// <summary>
@@ -27,5 +29,5 @@ internal sealed record StepWindow(string Before, IReadOnlyList<WatchedStep> Show
     private static string Told(IEnumerable<WatchedStep> steps) => string.Join(", ", steps
         .CountBy(s => s.State)
         .OrderBy(s => s.Key == "failed" ? 0 : s.Key == "succeeded" ? 1 : 2)
-        .Select(s => $"{s.Value} {s.Key.Replace('_', ' ')}"));
+        .Select(s => $"{s.Value} {StateNames.FormatStep(s.Key)}"));
 }

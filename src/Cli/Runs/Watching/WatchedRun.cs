@@ -52,7 +52,7 @@ internal sealed class WatchedRun
 
     internal WatchedRun(JsonElement session, long since)
     {
-        Id = session.Number("session_id") ?? throw new CliFailureException("the API's answer has no session_id.");
+        Id = session.Number("session_id") ?? throw new CliFailureException("the server's response has no session_id.");
         LastEvent = since;
         Load(session);
         if ((session.Number("last_event_seq") ?? long.MaxValue) > since) Rewind();
@@ -146,7 +146,7 @@ internal sealed class WatchedRun
         var next = string.Concat(WaysOn.Select(line => "\n" + line));
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"run {Id} {State}{reason}{by}, {steps} of {_steps.Count} steps succeeded{skipped}{(Detail.Length > 0 ? ": " + Detail : "")}{next}"
+            $"run {Id} {StateNames.FormatRun(State)}{reason}{by}, {steps} of {_steps.Count} steps succeeded{skipped}{(Detail.Length > 0 ? ": " + Detail : "")}{next}"
         );
     }
 

@@ -26,12 +26,13 @@ internal static class AdHocCommands
     internal static RunbookDraft Read(string text, string file)
     {
         var draft = new RunbookDraft(
-            $"Made from the Ansible commands in {Path.GetFileName(file)}.", Path.GetFileName(file), Path.GetFileNameWithoutExtension(file));
+            $"Imported from the Ansible commands in {Path.GetFileName(file)}.", Path.GetFileName(file), Path.GetFileNameWithoutExtension(file));
         var variables = new AnsibleVariables(draft);
         foreach (var (line, command) in Lines(text))
         {
             if (AnsibleWords.Split(command) is ["ansible", .. var words]) Add(words, line, command, variables, draft);
-            else draft.MissStep(line, command, $"'{command}'", "only lines that begin with ansible are read: write the command as a step");
+            else draft.MissStep(line, command, $"'{command}'",
+                "only lines that start with ansible are imported, so add this command as a step manually");
         }
 
         return draft;
@@ -41,15 +42,15 @@ internal static class AdHocCommands
     {
         if (Options(words, out var patterns) is not { } options || patterns.Count != 1)
         {
-            draft.MissStep(line, command, $"'{command}': an option that is not known here", "write the command as a step");
+            draft.MissStep(line, command, $"'{command}': unsupported option", "add the command as a step manually");
             return;
         }
 
         foreach (
             var (option, instead) in new[]
             {
-                ("-i", "bring the inventory over with: cavra host import"),
-                ("-u", "the host's account is in the inventory: cavra host add --user"),
+                ("-i", "import the inventory with cavra host import"),
+                ("-u", "set the SSH user in the inventory with cavra host add --user"),
             }
         )
         {

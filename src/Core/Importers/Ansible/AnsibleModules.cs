@@ -48,8 +48,8 @@ internal static class AnsibleModules
         problem = null;
         if (Known.TryGetValue(name, out var write) && write(arguments) is { } script && arguments.Left is null) return script;
         problem = Known.ContainsKey(name)
-            ? new($"{name}{(arguments.Left is { } left ? $" with {left}" : "")}", "write the command that does the same")
-            : new($"the module {name}", "write the command that does the same");
+            ? new($"{name}{(arguments.Left is { } left ? $" with {left}" : "")}", "replace it with an equivalent command")
+            : new($"the module {name}", "replace it with an equivalent command");
         return null;
     }
 

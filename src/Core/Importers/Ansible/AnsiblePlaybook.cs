@@ -47,7 +47,7 @@ internal static class AnsiblePlaybook
     {
         var title = plays.Items.OfType<SourceMap>().Select(p => p.Text("name")).FirstOrDefault(n => n is not null);
         var draft = new RunbookDraft(
-            $"Made from the Ansible playbook {Path.GetFileName(file)}.", Path.GetFileName(file), title ?? Path.GetFileNameWithoutExtension(file));
+            $"Imported from the Ansible playbook {Path.GetFileName(file)}.", Path.GetFileName(file), title ?? Path.GetFileNameWithoutExtension(file));
         var variables = new AnsibleVariables(draft);
         foreach (var node in plays.Items)
         {
@@ -58,11 +58,11 @@ internal static class AnsiblePlaybook
                     node.Line,
                     "Another playbook",
                     "a play without hosts, such as import_playbook",
-                    "import that playbook too, and write its steps here"
+                    "import that playbook separately and copy its steps here"
                 );
         }
 
-        if (draft.Steps.Count == 0) draft.MissStep(plays.Line, "The work", "the playbook has no tasks", "write the steps");
+        if (draft.Steps.Count == 0) draft.MissStep(plays.Line, "Add steps", "the playbook has no tasks", "add the steps manually");
         return draft;
     }
 
@@ -87,27 +87,28 @@ internal static class AnsiblePlaybook
         foreach (var role in (play["roles"] as SourceList)?.Items ?? [])
         {
             var name = role is SourceMap map ? map.Text("role") ?? map.Text("name") : (role as SourceText)?.Text;
-            draft.MissStep(role.Line, $"Role {name}", $"the role {name}", "import the role's tasks as a playbook, and write its steps here");
+            draft.MissStep(role.Line, $"Role {name}", $"the role {name}",
+                "import the role's tasks and copy the steps here, or run the playbook unchanged with connector: ansible");
         }
 
         tasks.Read(play["tasks"], scope);
         tasks.Read(play["post_tasks"], scope);
         if (play["serial"] is null && !isFatal && draft.Steps.Skip(before).Count(s => s is { ToDo: null, HasSeveralHosts: true }) > 1)
         {
-            draft.Miss(play.Line, "hosts on which a task fails: Ansible does the later tasks on the others",
-                "here the run stops behind the step that failed somewhere, names the hosts, and you decide how it goes on");
+            draft.Miss(play.Line, "continuing on the remaining hosts after a task fails on one host",
+                "Cavra pauses after a step fails on any host, lists the failed hosts and lets you decide how to continue");
         }
 
         if (play["serial"] is { } serial && draft.Steps.Count - before > 1 && draft.Steps.Skip(before).Any(s => s.HasSeveralHosts) && !draft.Group(before))
         {
-            draft.Open(serial.Line, "serial: all tasks on some hosts, then on the next",
-                "here each step goes over all hosts before the next one begins; write what must happen on one host after the other as one script");
+            draft.Open(serial.Line, "serial: running all tasks on one batch of hosts at a time",
+                "each step runs on all hosts before the next step starts; combine tasks that must run host by host into one script");
         }
 
         foreach (var handler in (play["handlers"] as SourceList)?.Items ?? [])
         {
             var name = (handler as SourceMap)?.Text("name") ?? "Handler";
-            draft.MissStep(handler.Line, name, $"the handler '{name}'", "write its command as a step where it has to run");
+            draft.MissStep(handler.Line, name, $"the handler '{name}'", "add the handler's command as a step where it is needed");
         }
 
         foreach (var part in play.Fields.Where(f => !Known.Contains(f.Name) && f is not { Name: "strategy", Value: SourceText { Text: "linear" } }))
@@ -120,12 +121,12 @@ internal static class AnsiblePlaybook
 
     private static string Instead(string field) => field switch
     {
-        "vars_files" => "write the variables that steps need as inputs",
-        "remote_user" => "the host's account is in the inventory: cavra host add --user",
-        "environment" => "write the variables in front of the commands",
-        "strategy" or "order" => "here each step goes over all hosts, in the order of their names, before the next one begins",
-        "check_mode" => "write the commands that only look",
-        _ => "a runbook has no such field: see what it decides, and write it into the steps",
+        "vars_files" => "declare the variables that the steps need as inputs",
+        "remote_user" => "set the SSH user in the inventory with cavra host add --user",
+        "environment" => "prefix the commands with the environment variables",
+        "strategy" or "order" => "each step runs on all hosts, in name order, before the next step starts",
+        "check_mode" => "use read-only commands instead",
+        _ => "runbooks have no equivalent field; reproduce its effect in the steps",
     };
 
     /// <summary>A host that fails keeps Ansible from no other one, unless the play says how many may fail.</summary>
@@ -148,14 +149,14 @@ internal static class AnsiblePlaybook
         };
         if (play["serial"] is { } serial && !IsShare(atOnce))
         {
-            draft.Miss(serial.Line, "serial", "write rollout: {at_once: N} with a number or a percentage");
+            draft.Miss(serial.Line, "serial", "set rollout: {at_once: N} to a number or a percentage");
             (canary, atOnce) = (null, null);
         }
 
         var failed = play.Text("max_fail_percentage")?.TrimEnd('%');
         if (failed is not null && !IsShare(failed = failed == "0" ? "1" : failed + "%"))
         {
-            draft.Miss(play["max_fail_percentage"]!.Line, "max_fail_percentage", "write rollout: {stop_after: N%}");
+            draft.Miss(play["max_fail_percentage"]!.Line, "max_fail_percentage", "set rollout: {stop_after: N%}");
             failed = null;
         }
 

@@ -16,7 +16,8 @@ internal static class AnsibleTags
     internal static void Apply(IReadOnlyList<string> tags, SourceMap task, DraftStep step, RunbookDraft draft)
     {
         if (tags.FirstOrDefault(t => t.Contains("{{", StringComparison.Ordinal)) is { } template)
-            draft.Open(task.Line, $"the tag {template} of the task '{step.Name}'", "write when at the step if that tag decides whether it runs");
+            draft.Open(task.Line, $"the tag {template} of the task '{step.Name}'",
+                "add a when condition to the step if this tag controls whether it runs");
         if (!tags.Contains("never", StringComparer.Ordinal) || tags.Contains("always", StringComparer.Ordinal)) return;
         IReadOnlyList<string> asked = [.. tags.Where(t => t != "never").Distinct(StringComparer.Ordinal)];
         step.When = string.Join(" || ", (asked.Count > 0 ? asked : ["never"]).Select(t => $"inputs.{Input(t, task.Line, draft)}"));
@@ -31,7 +32,7 @@ internal static class AnsibleTags
             {
                 Type = "boolean",
                 Default = "false",
-                Description = $"Runs the steps that Ansible skips unless the tag {tag} is asked for",
+                Description = $"Run the steps that Ansible skips unless the tag {tag} is selected",
             });
         }
 

@@ -24,20 +24,20 @@ internal sealed class AnsibleTasks(AnsibleVariables variables, RunbookDraft draf
     // These decide whether, where or how often a task runs: without them it would be another one.
     private static readonly Dictionary<string, string> Deciding = new(StringComparer.Ordinal)
     {
-        ["when"] = "write when with inputs or with what an earlier step found, and the command",
-        ["until"] = "write retry: {max_attempts: N} and the command",
-        ["delegate_to"] = "write hosts at the step, and the command",
-        ["local_action"] = "write connector: command, and the command",
-        ["run_once"] = "write hosts with one name, and the command",
-        ["environment"] = "write the variables in front of the command",
-        ["failed_when"] = "write expect with exit_code or stdout_matches, and the command",
-        ["vars"] = "write the values into the command",
-        ["module_defaults"] = "write the values into the command",
-        ["check_mode"] = "write the command that only looks",
-        ["async"] = "write timeout, and the command",
-        ["connection"] = "write connector and hosts at the step, and the command",
-        ["rescue"] = "write rollback at the steps",
-        ["always"] = "write the steps as postchecks",
+        ["when"] = "add the command with a when condition based on inputs or an earlier step's outputs",
+        ["until"] = "add the command with retry: {max_attempts: N}",
+        ["delegate_to"] = "add the command and set hosts on the step",
+        ["local_action"] = "add the command with connector: command",
+        ["run_once"] = "add the command and set hosts to a single host",
+        ["environment"] = "add the command, prefixed with the environment variables",
+        ["failed_when"] = "add the command and set expect with exit_code or stdout_matches",
+        ["vars"] = "add the command with the values filled in",
+        ["module_defaults"] = "add the command with the values filled in",
+        ["check_mode"] = "add a read-only command instead",
+        ["async"] = "add the command and set a timeout",
+        ["connection"] = "add the command and set connector and hosts on the step",
+        ["rescue"] = "add a rollback to the steps",
+        ["always"] = "add the steps as postchecks",
     };
 
     private static readonly HashSet<string> Harmless = new(StringComparer.Ordinal)
@@ -64,7 +64,7 @@ internal sealed class AnsibleTasks(AnsibleVariables variables, RunbookDraft draf
         foreach (var node in (tasks as SourceList)?.Items ?? [])
         {
             if (node is not SourceMap task)
-                draft.MissStep(node.Line, "Task", "a task that is no mapping", "write the command");
+                draft.MissStep(node.Line, "Task", "a task that is not a mapping", "add the command manually");
             else if (task["block"] is { } block && Obstacle(task) is null)
                 Read(block, scope.Within(task), depth + 1);
             else
@@ -86,9 +86,9 @@ internal sealed class AnsibleTasks(AnsibleVariables variables, RunbookDraft draf
             if (Deciding.TryGetValue(field.Name, out var instead))
                 return (field, instead);
             if (field is { Name: "become", Value: SourceText { IsYes: false, IsNo: false, Text.Length: > 0 } })
-                return (field, "write the command, and become with the account where it needs another one");
+                return (field, "add the command, and set become if it must run as another user");
             if (field.Name is "loop" || field.Name.StartsWith("with_", StringComparison.Ordinal))
-                return (field, "write a step for each value, or the loop in a script");
+                return (field, "add a step for each value, or move the loop into a script");
         }
 
         return null;
@@ -106,7 +106,7 @@ internal sealed class AnsibleTasks(AnsibleVariables variables, RunbookDraft draf
         if (obstacle is var (field, instead))
             draft.MissStep(task.Line, name, $"the task '{name}': {field.Name}", instead);
         else if (module is null)
-            draft.MissStep(task.Line, name, $"the task '{name}': it has no module", "write the command");
+            draft.MissStep(task.Line, name, $"the task '{name}': it has no module", "add the command manually");
         else
             Add(name, module, task["args"], task, scope);
         var step = draft.Steps[before];
@@ -132,9 +132,9 @@ internal sealed class AnsibleTasks(AnsibleVariables variables, RunbookDraft draf
         var script = AnsibleModules.Script(module.Name, module.Value, arguments, out var problem);
         var account = scope.Account;
         if (account?.Contains("{{", StringComparison.Ordinal) == true)
-            problem = new($"become_user: {account}", "write become with the name of the account, and the command");
+            problem = new($"become_user: {account}", "add the command and set become to the username");
         else if (account is not null && step.Hosts is null)
-            problem = new($"become: {account}", "write hosts at the step and the command: on the worker's machine steps are ordinary users");
+            problem = new($"become: {account}", "add the command and set hosts on the step, because steps on the worker's machine run unprivileged");
         else if (script is not null)
             problem = StepScript.Write(step, script, AnsibleVariables.References(), variables.Resolve);
         if (problem is null)
@@ -158,11 +158,11 @@ internal sealed class AnsibleTasks(AnsibleVariables variables, RunbookDraft draf
 
     private static string Named(string name) => name switch
     {
-        "notify" => "write the handler's command as a step behind this one",
-        "tags" => "a run has every step; write when with an input to leave some out",
-        "no_log" => "what a step prints is kept, with the values of credentials taken out: give secrets as credentials",
-        "remote_user" => "the host's account is in the inventory: cavra host add --user",
-        "timeout" => "write timeout with a unit at the step",
-        _ => "a step has no such field",
+        "notify" => "add the handler's command as a step after this one",
+        "tags" => "runs include every step; to skip steps, add a when condition based on an input",
+        "no_log" => "step output is always saved, with credential values redacted; pass secrets as credentials",
+        "remote_user" => "set the SSH user in the inventory with cavra host add --user",
+        "timeout" => "set timeout on the step, including a unit",
+        _ => "steps have no equivalent field",
     };
 }

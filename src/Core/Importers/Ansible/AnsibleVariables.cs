@@ -38,7 +38,7 @@ internal sealed partial class AnsibleVariables(RunbookDraft draft)
     internal void DeclarePrompt(SourceMap prompt)
     {
         var name = prompt.Text("name") ?? "answer";
-        if (prompt.Text("encrypt") is { } hash) draft.Miss(prompt.Line, $"{name}: encrypt: {hash}", "store the encrypted text as the credential");
+        if (prompt.Text("encrypt") is { } hash) draft.Miss(prompt.Line, $"{name}: encrypt: {hash}", "save the encrypted value as the credential");
         if (prompt["private"] is not SourceText { IsYes: false }) _known.TryAdd(name, Secrets.Reference(name, prompt.Line, draft));
         else if (Input(name, prompt.Line) is { } input)
             (input.Default, input.IsRequired, input.Description) = (prompt.Text("default"), prompt.Text("default") is null, prompt.Text("prompt"));
@@ -48,7 +48,7 @@ internal sealed partial class AnsibleVariables(RunbookDraft draft)
     internal void Register(string name) =>
         _known[name] = new UnknownReference(
             $"{{{{ {name} }}}}, the result of a task",
-            "give that step an id and outputs, and write {{{{steps.ID.NAME}}}}"
+            "give that step an id and outputs, then use {{{{steps.ID.NAME}}}}"
         );
 
     internal ScriptReference Resolve(Match match) =>
@@ -81,11 +81,11 @@ internal sealed partial class AnsibleVariables(RunbookDraft draft)
     private ScriptReference Find(Match match)
     {
         if (Simple().Match(match.Value) is not { Success: true } simple)
-            return new UnknownReference(match.Value, "write the value, or work it out in the command itself");
+            return new UnknownReference(match.Value, "use a literal value, or compute it in the command");
         var name = simple.Groups["name"].Value;
         if (_known.TryGetValue(name, out var known)) return known;
         if (Magic.Contains(name) || name.StartsWith("ansible_", StringComparison.Ordinal))
-            return new UnknownReference(match.Value, "ask the host itself, as with $(hostname)");
+            return new UnknownReference(match.Value, "read the value on the host, for example with $(hostname)");
         if (SecretNames.IsLikely(name, "")) return _known[name] = Secrets.Reference(name, Line, draft);
         var hasDefault = simple.Groups["default"].Success;
         if (Input(name, Line) is not { } input) return _known[name];
@@ -93,8 +93,8 @@ internal sealed partial class AnsibleVariables(RunbookDraft draft)
         if (!hasDefault)
             draft.Miss(
                 Line,
-                $"the value of {name}: this file does not set it",
-                "it is a required input now; where hosts differ in it, write a step for each value"
+                $"the value of {name}, which this file does not set",
+                "it is now a required input; if the value differs between hosts, add a step for each value"
             );
         return _known[name];
     }
@@ -110,8 +110,9 @@ internal sealed partial class AnsibleVariables(RunbookDraft draft)
 
         if (value is null)
         {
-            draft.Miss(variable.Line, $"the variable {variable.Name}: it holds several values", "write an input for each value that steps need");
-            _known[variable.Name] = new UnknownReference($"{{{{ {variable.Name} }}}}, which holds several values", "write the values");
+            draft.Miss(variable.Line,
+                $"the variable {variable.Name}, which has multiple values", "declare an input for each value that the steps need");
+            _known[variable.Name] = new UnknownReference($"{{{{ {variable.Name} }}}}, which has multiple values", "use literal values");
             return;
         }
 
@@ -119,8 +120,8 @@ internal sealed partial class AnsibleVariables(RunbookDraft draft)
         {
             draft.Miss(
                 variable.Line,
-                $"the value of {variable.Name}: it is made of others",
-                "it is a required input now; write its value as default, or put the text into the steps"
+                $"the value of {variable.Name}, which depends on other variables",
+                "it is now a required input; set its default, or put the value directly in the steps"
             );
             if (Input(variable.Name, variable.Line) is { } made)
                 made.IsRequired = true;
@@ -129,7 +130,8 @@ internal sealed partial class AnsibleVariables(RunbookDraft draft)
 
         if (Input(variable.Name, variable.Line) is { } input) input.Default = value.Text;
         else if (draft.Inputs.Find(i => i.Name == DraftInput.NameOf(variable.Name)) is { } first && first.Default != value.Text)
-            draft.Miss(variable.Line, $"a second value of {variable.Name}", "an input has one value in the whole runbook: rename one of the two");
+            draft.Miss(variable.Line, $"a second value of {variable.Name}",
+                "an input has one value for the whole runbook, so rename one of the variables");
     }
 
     private DraftInput? Input(string name, int line)

@@ -45,7 +45,7 @@ internal sealed partial class AwxExport
         catch (ImportException e) when (e.Code == ImportException.Malformed && !SourceJson.IsOne(text))
         {
             // What a reader of YAML says may quote the file, and with it a secret.
-            throw new ImportException(e.Code, e.Line, "the YAML is broken here");
+            throw new ImportException(e.Code, e.Line, "invalid YAML");
         }
 
         if (root is not SourceMap { Fields.Count: > 0 } map) return null;
@@ -74,7 +74,7 @@ internal sealed partial class AwxExport
         if (templates.Count == 0)
         {
             throw new ImportException(ImportException.Empty, 0,
-                "the export has no job templates: write it with awx export, or with --job_templates among its options");
+                "the export has no job templates. Run awx export without filters, or include --job_templates");
         }
 
         foreach (var template in templates) Add("job_template", template, AwxJobTemplate.Read(template, Free(template), this));
@@ -93,8 +93,8 @@ internal sealed partial class AwxExport
 
         foreach (var source in Objects("inventory_sources"))
         {
-            Miss(source.Line, $"the inventory source {source.Text("name")}: hosts are as they were at the export",
-                "let the inventory follow it: CAVRA_HOSTS__SOURCES");
+            Miss(source.Line, $"the inventory source {source.Text("name")}: its hosts are a snapshot from the time of the export",
+                "to keep the inventory in sync, set CAVRA_HOSTS__SOURCES");
         }
 
         var schedules = Schedules(now);
@@ -124,7 +124,7 @@ internal sealed partial class AwxExport
         foreach (var schedule in Objects("schedules"))
         {
             if (AwxKey.Of(schedule["unified_job_template"]) is { } key && Find(key) is { } draft) schedules.Add(schedule, draft);
-            else Miss(schedule.Line, $"the schedule {schedule.Text("name")}", "no runbook was made of what it starts");
+            else Miss(schedule.Line, $"the schedule {schedule.Text("name")}", "the template that it starts was not imported");
         }
 
         return schedules.File;
@@ -142,7 +142,7 @@ internal sealed partial class AwxExport
         }
         catch (ImportException e)
         {
-            _missing.Add(new(draft.Steps[0].Line, $"{draft.Id}: {e.Message}", "write it anew, in parts"));
+            _missing.Add(new(draft.Steps[0].Line, $"{draft.Id}: {e.Message}", "split it into smaller runbooks manually"));
             return null;
         }
     }

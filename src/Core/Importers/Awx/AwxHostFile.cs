@@ -26,8 +26,8 @@ internal sealed class AwxHostFile
         if (inventory.IsFound) return null;
         foreach (var host in inventory.Hosts.Where(h => !h.IsLocal && (h.IsOff || !h.HasName)))
         {
-            var why = host.IsOff ? "it is switched off" : "no host has such a name here";
-            export.Miss(host.Line, $"the host {host.Name} of {inventory.Key.Name}: {why}", "add it when runs may act on it: cavra host add");
+            var why = host.IsOff ? "it is disabled" : "its name is not a valid host name";
+            export.Miss(host.Line, $"the host {host.Name} of {inventory.Key.Name}: {why}", "if runs need this host, add it with cavra host add");
         }
 
         var hosts = inventory.Hosts.Where(h => h is { IsLocal: false, IsOff: false, HasName: true }).ToList();
@@ -94,7 +94,7 @@ internal sealed class AwxHostFile
     /// </summary>
     private void Variables(Utf8JsonWriter json, string field, IReadOnlyList<SourceField>? variables, string owner)
     {
-        if (variables is null) _left.Add($"all of {owner}");
+        if (variables is null) _left.Add($"all variables of {owner}");
         json.WriteStartObject(field);
         foreach (var variable in variables ?? [])
         {
@@ -111,11 +111,11 @@ internal sealed class AwxHostFile
     {
         var name = _inventory.Key.Name;
         if (_secrets.Count > 0)
-            _export.Miss(_inventory.Line, $"secrets among the variables of {name}: {Names(_secrets)}",
-                "store them with cavra credential put: keys and passwords for sudo belong to the hosts, others to the steps that need them");
+            _export.Miss(_inventory.Line, $"secrets in the variables of {name}: {Names(_secrets)}",
+                "save them with cavra credential put, then assign SSH keys and sudo passwords to hosts and other secrets to steps");
         if (_left.Count > 0)
-            _export.Miss(_inventory.Line, $"variables of {name} that are no plain text: {Names(_left)}",
-                $"write them into the folder of the playbooks, such as group_vars/{_inventory.Group}.yml");
+            _export.Miss(_inventory.Line, $"variables of {name} that are not plain text: {Names(_left)}",
+                $"add them to the playbook directory, for example in group_vars/{_inventory.Group}.yml");
     }
 
     private static string Names(SortedSet<string> names) =>

@@ -32,7 +32,7 @@ internal sealed class AwxInventories
         var limit = template.Text("limit")?.Trim() ?? "";
         var selector = scope is null ? null : Narrowed(limit, scope);
         if (scope is not null && selector is null)
-            draft.Open(template["limit"]!.Line, $"limit: {limit}", "write hosts with names (web-1, web-2) or labels (group=web, site=fra)");
+            draft.Open(template["limit"]!.Line, $"limit: {limit}", "set hosts to names (web-1, web-2) or labels (group=web, site=fra)");
         var question = template.Fields.FirstOrDefault(f => f is
         {
             Name: "ask_limit_on_launch" or "ask_inventory_on_launch", Value: SourceText { IsYes: true },
@@ -46,8 +46,8 @@ internal sealed class AwxInventories
             IsRequired = selector is null,
             Description = "Names (web-1, web-2) or labels (group=web)",
         });
-        draft.Miss(question.Line, $"{question.Name}: only hosts of the inventory",
-            $"the input {name} takes every host of the environment; write a fixed selector where that is too much");
+        draft.Miss(question.Line, $"{question.Name}: the restriction to hosts in the inventory",
+            $"the input {name} accepts any host in the environment; use a fixed selector to restrict it");
         if (scope is not null && template.IsYes("ask_limit_on_launch")) _asked[draft] = (name, scope);
         return $"{{{{inputs.{name}}}}}";
     }
@@ -62,7 +62,7 @@ internal sealed class AwxInventories
         if (AwxKey.Of(template["inventory"]) is not { } key)
         {
             if (!template.IsYes("ask_inventory_on_launch"))
-                draft.Open(template.Line, "no inventory", "write hosts with names (web-1) or labels (group=web)");
+                draft.Open(template.Line, "no inventory", "set hosts to names (web-1) or labels (group=web)");
             return null;
         }
 
@@ -73,28 +73,29 @@ internal sealed class AwxInventories
             List<AwxInventory> others = [.. _all.Where(i => !i.IsFound)];
             if (AwxFilter.Selector(inventory.Filter, others) is { } found)
             {
-                draft.Miss(line, $"the inventory {key.Name}, whose hosts a filter finds",
-                    $"here {found} finds them, among all hosts of the environment: import those of every inventory");
+                draft.Miss(line, $"the inventory {key.Name}, which selects hosts with a filter",
+                    $"the selector {found} searches all hosts in the environment, so import the hosts of every inventory");
                 return new(found, others, IsWhole: false);
             }
 
-            draft.Open(line, $"the inventory {key.Name}, whose hosts a filter finds",
-                "write hosts with the labels that its filter means (group=web, site=fra)");
+            draft.Open(line, $"the inventory {key.Name}, which selects hosts with a filter",
+                "set hosts to labels equivalent to the filter (group=web, site=fra)");
             return null;
         }
 
         if (inventory is { IsLocal: true })
         {
             draft.Open(line, $"the inventory {key.Name}: the playbook runs on AWX itself",
-                "name a host of the inventory that has what the playbook needs, and let its plays be for that host");
+                "choose an inventory host that has what the playbook needs, and target the plays at that host");
             return null;
         }
 
         if (inventory is null)
-            draft.Miss(line, $"the inventory {key.Name}: it is not in the export", $"give its hosts the group {GroupOf(key.Name)}, or write hosts");
+            draft.Miss(line, $"the inventory {key.Name}: it is not in the export",
+                $"add its hosts to the group {GroupOf(key.Name)}, or set hosts on the step");
         else if (Unclear(inventory) is { } host)
-            draft.Open(line, $"the inventory {key.Name}: another one has {host.Name} too, with other groups or variables",
-                "here a host stands once: settle in the host files what it is");
+            draft.Open(line, $"the inventory {key.Name}: {host.Name} is also in another inventory, with different groups or variables",
+                "each host can be defined only once, so merge its definitions in the host files");
         return new($"group={inventory?.Group ?? GroupOf(key.Name)}", inventory is null ? [] : [inventory], IsWhole: true);
     }
 

@@ -20,7 +20,7 @@ internal static class AwxJobTemplate
     {
         var name = template.Text("name") ?? "Job template";
         var folder = export.Projects.Of(template);
-        var origin = $"Made from the AWX job template {name} in {export.File}.{(folder is null ? "" : $" Its playbooks: {folder.Get}")}";
+        var origin = $"Imported from the AWX job template {name} in {export.File}.{(folder is null ? "" : $" To get its playbooks: {folder.Get}")}";
         var draft = new RunbookDraft(origin, export.File, name) { Id = id, Description = AwxSecrets.Prose(template.Text("description")) };
         var playbook = new AwxPlaybook(draft);
         if (template.Text("playbook") is { } file && folder is not null) playbook.Add(file);
@@ -33,8 +33,8 @@ internal static class AwxJobTemplate
         AwxRest.Report(template, Known, draft);
         if (folder is null || playbook.Words is not [var first, ..] || first != template.Text("playbook"))
         {
-            draft.MissStep(template.Line, name, "the playbook: the template has none, or no project",
-                "write connector: ansible with folder and command");
+            draft.MissStep(template.Line, name, "the playbook: the template has no playbook or no project",
+                "set connector: ansible with folder and command");
             return draft;
         }
 
@@ -55,7 +55,7 @@ internal static class AwxJobTemplate
     private static List<SourceField> Variables(SourceMap template, RunbookDraft draft)
     {
         if (AwxVariables.Read(template["extra_vars"]) is { } read) return [.. read];
-        draft.Open(template["extra_vars"]!.Line, "extra_vars: they cannot be read", "write each with -e NAME=VALUE");
+        draft.Open(template["extra_vars"]!.Line, "extra_vars that cannot be parsed", "pass each variable with -e NAME=VALUE");
         return [];
     }
 
@@ -64,15 +64,16 @@ internal static class AwxJobTemplate
         if (AwxSecrets.IsLikely(variable.Name, variable.Value))
             playbook.Secret(variable.Name, line);
         else if (AwxVariables.HasTemplate(variable.Name) || AwxVariables.HasTemplate(variable.Value))
-            draft.Open(line, $"the variable {variable.Name}: Ansible fills it in",
-                "in a command braces stay text: write it into a file of the folder, such as vars.yml, and add -e @vars.yml");
+            draft.Open(line, $"the variable {variable.Name}, which is an Ansible template",
+                "templates in a command are not expanded; put the variable in a file in the playbook directory, such as vars.yml, and add -e "
+                    + "@vars.yml");
         else if (variable.Value is SourceText text && AwxVariables.IsText(text))
             playbook.Text(variable.Name, text.Text);
         else if (AwxVariables.Json(variable.Value) is { } json)
             playbook.Json(variable.Name, json);
         else
-            draft.Open(line, $"the variable {variable.Name}: its value has several readings, as 0644 or a date",
-                "write -e '{\"NAME\": VALUE}' with what the playbook needs");
+            draft.Open(line, $"the variable {variable.Name}, whose type is ambiguous (such as 0644 or a date)",
+                "pass the intended value with -e '{\"NAME\": VALUE}'");
     }
 
     private static void Options(SourceMap template, AwxPlaybook playbook, RunbookDraft draft)
@@ -80,7 +81,7 @@ internal static class AwxJobTemplate
         if (template.Text("job_type") is { } type and not "run")
         {
             if (type == "check") playbook.Add("--check");
-            else draft.Open(template["job_type"]!.Line, $"job_type: {type}", "write the command that does it");
+            else draft.Open(template["job_type"]!.Line, $"job_type: {type}", "add an equivalent command");
         }
 
         if (template.IsYes("diff_mode")) playbook.Add("--diff");
@@ -99,7 +100,7 @@ internal static class AwxJobTemplate
         var value = template.Text(field);
         if (value is not null && AwxVariables.HasTemplate(value))
         {
-            draft.Open(template[field]!.Line, $"{field}: {value}", $"write {option} with the words that are meant");
+            draft.Open(template[field]!.Line, $"{field}: {value}", $"add {option} with the intended values");
             return;
         }
 
@@ -109,7 +110,7 @@ internal static class AwxJobTemplate
             draft.Inputs.Add(new DraftInput(template[question]!.Line, name)
             {
                 Default = value ?? everything,
-                Description = "Tags of tasks, with commas",
+                Description = "Comma-separated task tags",
             });
             playbook.Add(option, $"{{{{inputs.{name}}}}}");
         }
@@ -131,13 +132,13 @@ internal static class AwxJobTemplate
                     break;
                 case "ssh":
                     if (template.IsYes("become_enabled") && export.BecomesOther(credential))
-                        draft.Open(credential.Line, $"the account that the credential {name} becomes", "write it as become: it is not root");
-                    export.Miss(credential.Line, $"the credential {name}, by which templates log in",
-                        "here each host has its account and key: store the key with cavra credential put, and import the hosts with both");
+                        draft.Open(credential.Line, $"the become user of the credential {name}", "set become to that user, because it is not root");
+                    export.Miss(credential.Line, $"the login credential {name}",
+                        "each host has its own user and key; save the key with cavra credential put, then import the hosts with that user and key");
                     break;
                 default:
-                    export.Miss(credential.Line, $"the credential {name} ({type?.Text("name") ?? "of an unknown type"})",
-                        "store what its playbooks need with cavra credential put, and name it under credentials of their steps");
+                    export.Miss(credential.Line, $"the credential {name} ({type?.Text("name") ?? "unknown type"})",
+                        "save the secrets that the playbooks need with cavra credential put, and list them under credentials in the steps");
                     break;
             }
         }
@@ -150,7 +151,7 @@ internal static class AwxJobTemplate
             return DurationText.Format(Longest);
         var timeout = TimeSpan.FromSeconds(seconds);
         if (timeout <= Longest) return DurationText.Format(timeout);
-        draft.Miss(template["timeout"]!.Line, $"timeout: {seconds} seconds", "a step has at most 24h");
+        draft.Miss(template["timeout"]!.Line, $"timeout: {seconds} seconds", "the maximum step timeout is 24h");
         return DurationText.Format(Longest);
     }
 }

@@ -47,7 +47,7 @@ internal sealed partial class AwxPlaybook(RunbookDraft draft)
         _credentials.Add(new(credential, ""));
         Variable($"@/run/cavra/credentials/{credential}");
         var file = $"printf '{(Name().IsMatch(name) ? name : "NAME")}: |-\\n  %s\\n' \"$SECRET\"";
-        draft.Miss(line, $"the secret {name}", $"store it: {file} | cavra credential put {credential} --scope ENVIRONMENT");
+        draft.Miss(line, $"the secret {name}", $"save it with: {file} | cavra credential put {credential} --scope ENVIRONMENT");
     }
 
     /// <summary>Opens encrypted files of the playbook.</summary>
@@ -57,7 +57,8 @@ internal sealed partial class AwxPlaybook(RunbookDraft draft)
         if (_credentials.Exists(c => c.Credential == credential)) return;
         _credentials.Add(new(credential, ""));
         Add("--vault-password-file", $"/run/cavra/credentials/{credential}");
-        draft.Miss(line, $"the vault's password in the credential {name}", $"store it: cavra credential put {credential} --scope ENVIRONMENT");
+        draft.Miss(line, $"the Ansible Vault password in the credential {name}",
+            $"save it with: cavra credential put {credential} --scope ENVIRONMENT");
     }
 
     private void Variable(string text) => _variables.AddRange(["-e", text]);

@@ -14,7 +14,7 @@ internal static class AwxRest
         foreach (var part in (template["related"] as SourceMap)?.Fields ?? [])
         {
             if (part.Name.StartsWith("notification_templates", StringComparison.Ordinal) && part.Value is SourceList { Items.Count: > 0 })
-                draft.Miss(part.Line, part.Name, "notifications are set for the installation, not in a runbook");
+                draft.Miss(part.Line, part.Name, "notifications are configured on the server, not in runbooks");
         }
     }
 
@@ -24,16 +24,17 @@ internal static class AwxRest
 
     private static string Instead(string field) => field switch
     {
-        "forks" => "a playbook works on up to 20 hosts at once; with at_once some finish the whole playbook before the next begin",
-        "execution_environment" or "custom_virtualenv" => "the worker's Ansible runs it: put roles and collections into the folder",
-        "allow_simultaneous" => "a run locks its hosts: write lock: false at the step if it may run twice at once",
-        "ask_variables_on_launch" => "write an input for each variable that people give, and hand it over with -e",
-        "ask_job_type_on_launch" => "write preview with --check, which shows beforehand what would change",
-        "ask_scm_branch_on_launch" => "the folder has one state: make a runbook for each that is needed",
-        "host_config_key" => "hosts start a run with a token of their own, by the API",
-        "webhook_service" or "webhook_credential" => "let a hook start the runbook: cavra hook add",
-        "job_slice_count" => "one run goes over all hosts",
+        "forks" => "a playbook runs on up to 20 hosts in parallel; set at_once to run the whole playbook in waves",
+        "execution_environment" or "custom_virtualenv" =>
+            "playbooks run with the worker's Ansible, so put roles and collections in the playbook directory",
+        "allow_simultaneous" => "a run locks its hosts; set lock: false on the step to allow concurrent runs",
+        "ask_variables_on_launch" => "declare an input for each variable that users provide, and pass it with -e",
+        "ask_job_type_on_launch" => "add a preview with --check to show the changes before they are applied",
+        "ask_scm_branch_on_launch" => "a runbook includes one version of the playbook directory, so create a runbook for each branch",
+        "host_config_key" => "hosts can start a run through the API with their own token",
+        "webhook_service" or "webhook_credential" => "start the runbook from a webhook with cavra hook add",
+        "job_slice_count" => "a single run covers all hosts",
         "use_fact_cache" => "facts are gathered in each run",
-        _ => "a runbook has no such field: see what it decides, and write it into the step",
+        _ => "runbooks have no equivalent field; reproduce its effect in the step",
     };
 }

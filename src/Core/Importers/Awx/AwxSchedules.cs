@@ -14,7 +14,7 @@ internal sealed class AwxSchedules(DateTimeOffset now, AwxInventories inventorie
     };
 
     private const string Head =
-        "#!/bin/sh\n# The schedules of an AWX export. Store the runbooks first, then: sh schedules.sh --profile PROFILE\nset -e\n";
+        "#!/bin/sh\n# Schedules from an AWX export. Save the runbooks first, then run: sh schedules.sh --profile PROFILE\nset -e\n";
 
     private readonly HashSet<(string Runbook, string Name)> _seen = [];
     private readonly HashSet<string> _names = new(StringComparer.Ordinal);
@@ -33,19 +33,19 @@ internal sealed class AwxSchedules(DateTimeOffset now, AwxInventories inventorie
         var what = $"the schedule {title}";
         if (schedule["enabled"] is SourceText { IsNo: true })
         {
-            draft.Miss(schedule.Line, $"{what}: it is switched off", "add it when it may start runs: cavra schedule add");
+            draft.Miss(schedule.Line, $"{what}: it is disabled", "when you need it, add it with cavra schedule add");
             return;
         }
 
         if (RecurrenceRule.Read(schedule.Text("rrule") ?? "", now, out var problem) is not { } rule)
         {
-            draft.Miss(schedule.Line, $"{what}, whose dates no cron line has: {problem}", "add one with the dates that you need: cavra schedule add");
+            draft.Miss(schedule.Line, $"{what}, which has no cron equivalent: {problem}", "add the schedule manually with cavra schedule add");
             return;
         }
 
         if (Inputs(schedule, draft, out var unknown) is not { } inputs)
         {
-            draft.Miss(schedule.Line, $"{what}: it changes {unknown}", "make an input of it, and add the schedule with --input");
+            draft.Miss(schedule.Line, $"{what}: it overrides {unknown}", "declare an input for that value, and add the schedule with --input");
             return;
         }
 

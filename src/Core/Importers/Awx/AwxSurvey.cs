@@ -14,7 +14,7 @@ internal static class AwxSurvey
         var survey = (template["related"] as SourceMap)?["survey_spec"] as SourceMap ?? template["survey_spec"] as SourceMap;
         if (survey?["spec"] is not SourceList questions)
         {
-            draft.Open(template.Line, "the survey: it is not in the export", "write an input for each question, and hand it over with -e");
+            draft.Open(template.Line, "the survey: it is not in the export", "declare an input for each question, and pass it with -e");
             return;
         }
 
@@ -39,7 +39,7 @@ internal static class AwxSurvey
         var input = Input(question, name, type);
         if (draft.Inputs.Exists(i => i.Name == input.Name))
         {
-            draft.Open(question.Line, $"the question {name}: an input has that name already", "give each question a variable of its own");
+            draft.Open(question.Line, $"the question {name}: an input with that name already exists", "give each question a unique variable name");
             return;
         }
 
@@ -48,7 +48,7 @@ internal static class AwxSurvey
         Limits(question, input, type, draft);
         Answer(question, before, input, type, draft);
         if (type is not ("text" or "textarea" or "integer" or "float" or "multiplechoice" or "multiselect"))
-            draft.Open(question.Line, $"the question {name}: its type {type}", "see what the playbook expects, and write type and pattern");
+            draft.Open(question.Line, $"the question {name}: unsupported type {type}", "set type and pattern to match what the playbook expects");
     }
 
     private static DraftInput Input(SourceMap question, string name, string type)
@@ -72,7 +72,8 @@ internal static class AwxSurvey
         {
             input.Pattern = NumberPattern.Of(least, most, type == "integer");
             if (input.Pattern is null)
-                draft.Miss(question.Line, $"{input.Name}: from {least} to {most}", "no number fits: write the pattern that was meant");
+                draft.Miss(question.Line, $"{input.Name}: from {least} to {most}",
+                    "no number is in this range, so set the intended pattern manually");
         }
         else if (type is "text" or "textarea" && least > 0)
         {
@@ -87,7 +88,8 @@ internal static class AwxSurvey
         if (AwxVariables.HasTemplate(value))
         {
             input.IsRequired = true;
-            draft.Miss(question.Line, $"the default of {input.Name}: Ansible fills it in", "here a value stays text: it is a required input now");
+            draft.Miss(question.Line, $"the default of {input.Name}, which is an Ansible template",
+                "templates in defaults are not expanded, so the input is now required");
             return;
         }
 
@@ -97,8 +99,8 @@ internal static class AwxSurvey
         var isEmptyList = type == "multiselect" && question["default"] is not null;
         if (input.Default is not null || input.Defaults.Count > 0 || input.IsRequired || isEmptyText || isEmptyList) return;
         input.IsRequired = true;
-        draft.Miss(question.Line, $"{input.Name} without an answer: then the playbook does not get the variable",
-            "it is a required input now: write the default that the playbook has");
+        draft.Miss(question.Line, $"leaving {input.Name} undefined when the question is not answered",
+            "it is now a required input; set its default to the playbook's default");
     }
 
     private static string Default(SourceMap question, SourceNode? before) => question["default"] switch

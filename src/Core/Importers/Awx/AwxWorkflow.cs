@@ -28,12 +28,12 @@ internal static class AwxWorkflow
         var name = workflow.Text("name") ?? "Workflow";
         if (Line(Nodes(workflow)) is not { Count: > 0 } nodes)
         {
-            export.Miss(workflow.Line, $"the workflow {name}: its nodes branch, or there are none",
-                "write a runbook with a step for each node: use: with the id of its runbook, and when");
+            export.Miss(workflow.Line, $"the workflow {name}: it has branches or no nodes",
+                "create a runbook with a step for each node, setting use: to the node's runbook ID and adding when conditions");
             return null;
         }
 
-        var draft = new RunbookDraft($"Made from the AWX workflow {name} in {export.File}.", export.File, name)
+        var draft = new RunbookDraft($"Imported from the AWX workflow {name} in {export.File}.", export.File, name)
         {
             Id = id,
             Description = AwxSecrets.Prose(workflow.Text("description")),
@@ -43,7 +43,8 @@ internal static class AwxWorkflow
         Overrides(workflow, $"the workflow {name}", draft);
         AwxRest.Report(workflow, Known, draft);
         foreach (var node in nodes) Add(node, variables, export, draft);
-        if (draft.Steps.Count == 0) draft.MissStep(workflow.Line, name, "the work: no node has a runbook", "write the steps");
+        if (draft.Steps.Count == 0)
+            draft.MissStep(workflow.Line, name, "the workflow's steps: none of its nodes was imported as a runbook", "add the steps manually");
         return draft;
     }
 
@@ -76,7 +77,7 @@ internal static class AwxWorkflow
     {
         if ((node["related"] as SourceMap)?["create_approval_template"] is SourceMap approval)
         {
-            var question = AwxSecrets.Prose(approval.Text("description")) ?? "Shall it go on?";
+            var question = AwxSecrets.Prose(approval.Text("description")) ?? "Continue with the workflow?";
             var within = long.TryParse(approval.Text("timeout"), CultureInfo.InvariantCulture, out var seconds) && seconds > 0 ? seconds : 0;
             draft.Steps.Add(new DraftStep(approval.Line, approval.Text("name") ?? "Approval")
             {
@@ -90,16 +91,16 @@ internal static class AwxWorkflow
         if (key?.Type is "project" or "inventory_source")
         {
             draft.Miss(node.Line, $"the update of {key.Name}", key.Type == "project"
-                ? "playbooks are stored with their runbook: let a source follow the repository"
-                : "the inventory has sources of its own, which look by themselves");
+                ? "playbooks are saved with their runbook; sync the repository with cavra source add"
+                : "inventory sources sync automatically");
             return;
         }
 
         var title = key?.Name ?? IdOf(node);
         if (key is null || export.Find(key) is not { } used)
         {
-            draft.MissStep(node.Line, title, $"the node {title}: no runbook was made of what it starts",
-                "write the step, or use: with the id of a runbook");
+            draft.MissStep(node.Line, title, $"the node {title}: the template that it starts was not imported",
+                "add the step manually, or set use: to a runbook ID");
             return;
         }
 
@@ -119,7 +120,9 @@ internal static class AwxWorkflow
             if (draft.Inputs.Find(i => i.Name == input.Name) is { } own && value is null)
             {
                 if (own.Type == input.Type) step.With[input.Name] = $"{{{{inputs.{own.Name}}}}}";
-                else draft.Open(step.Line, $"{input.Name} for {used.Id}: another type has the name", "write an input for it, and name it under with");
+                else draft.Open(step.Line,
+                    $"{input.Name} for {used.Id}: an input of a different type has the same "
+                        + "name", "declare a separate input and pass it under with:");
             }
             else if (value?.Value is SourceText { Text.Length: > 0 } text
                 && !AwxVariables.HasTemplate(text) && !AwxSecrets.IsLikely(value.Name, text))
@@ -128,7 +131,7 @@ internal static class AwxWorkflow
             }
             else if (value is not null)
             {
-                draft.Open(step.Line, $"{input.Name} for {used.Id}", "write its value under with");
+                draft.Open(step.Line, $"{input.Name} for {used.Id}", "set its value under with:");
             }
             else if (input.IsRequired && input.Default is null)
             {
@@ -140,7 +143,7 @@ internal static class AwxWorkflow
         foreach (var other in given.Where(v => !used.Inputs.Exists(i => i.Name == DraftInput.NameOf(v.Name))).DistinctBy(v => v.Name))
         {
             draft.Miss(step.Line, $"the variable {other.Name} for {used.Id}",
-                "if its playbook uses it, write an input there and its value under with");
+                "if the playbook uses it, declare an input in that runbook and set its value under with:");
         }
     }
 
@@ -149,7 +152,7 @@ internal static class AwxWorkflow
         foreach (var field in map.Fields.Where(f => Given.Contains(f.Name) && f.Value is SourceMap or SourceText { Text.Length: > 0, IsNo: false }))
         {
             draft.Open(field.Line, $"{field.Name} of {owner}",
-                "steps of a used runbook keep what their own file says: write an input there, and its value under with");
+                "the steps of another runbook cannot be overridden; declare an input in that runbook and set its value under with:");
         }
     }
 }

@@ -29,7 +29,7 @@ internal sealed class AnsibleGroups(HostFileBuilder found)
                 _hosts.Add(name, host = new Host(line));
             }
 
-            if (++_memberships > MostMemberships) throw new HostFileException(line, "The groups have too many hosts together.");
+            if (++_memberships > MostMemberships) throw new HostFileException(line, "The file has too many group memberships in total.");
             members.Add(name);
             foreach (var (key, value) in variables) host.Variables[key] = value;
         }
@@ -86,7 +86,8 @@ internal sealed class AnsibleGroups(HostFileBuilder found)
         _inherited += count;
         if (_inherited <= MostInherited) return;
         throw new HostFileException(
-            host.Line, $"The hosts inherit more than {MostInherited} groups and variables together. Leave out variables that select no hosts.");
+            host.Line, $"The hosts inherit more than {MostInherited} groups and variables in total. Remove variables that you do not need for "
+                + "selecting hosts.");
     }
 
     private ILookup<string, string> Containers(Func<Group, IEnumerable<string>> members) =>

@@ -23,7 +23,7 @@ internal static class AnsibleHost
         var template = new AnsibleTemplate(name, Value);
         if (Filled("ansible_connection") is { } connection && !IsOverSsh(connection))
         {
-            found.LeaveOut(name, $"Ansible reaches it by {HostSelector.Shown(connection)}, not by SSH");
+            found.LeaveOut(name, $"it uses the {HostSelector.Shown(connection)} connection type instead of SSH");
             return;
         }
 
@@ -52,8 +52,9 @@ internal static class AnsibleHost
         {
             var text = Filled(key) ?? Filled(old);
             if (text is null || !AnsibleTemplate.IsOne(text)) return string.IsNullOrWhiteSpace(text) ? null : text.Trim();
-            found.Problem(line, $"{key} of {HostSelector.Shown(name)} is a template that only Ansible can fill in: {HostSelector.Shown(text)}. "
-                + "Write its value there, or let Ansible write a table of the hosts: see Templates in the guide on hosts.");
+            found.Problem(line,
+                $"{key} of {HostSelector.Shown(name)} is a template that only Ansible can expand: {HostSelector.Shown(text)}. Replace it with its "
+                    + "value, or use Ansible to export the hosts as a table (see Templates in the hosts guide).");
             return null;
         }
     }

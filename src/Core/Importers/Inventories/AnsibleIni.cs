@@ -23,7 +23,7 @@ internal static class AnsibleIni
             else if (part == "vars")
             {
                 var sign = line.IndexOf('=', StringComparison.Ordinal);
-                if (sign <= 0) throw new HostFileException(number, "A variable must look like name=value.");
+                if (sign <= 0) throw new HostFileException(number, "A variable must have the format name=value.");
                 groups.SetVariable(group, line[..sign].Trim(), Typed(Value(line[(sign + 1)..].Trim())), number);
             }
             else if (part == "children")
@@ -44,7 +44,7 @@ internal static class AnsibleIni
         var names = end < 0 ? [] : line[1..end].Split(':');
         var isSection = names is [{ Length: > 0 }] or [{ Length: > 0 }, "hosts" or "vars" or "children"];
         if (isSection && (rest.Length == 0 || rest[0] is '#' or ';')) return (names[0].Trim(), names.ElementAtOrDefault(1) ?? "");
-        throw new HostFileException(number, "A section must look like [group], [group:vars] or [group:children].");
+        throw new HostFileException(number, "A section header must be [group], [group:vars] or [group:children].");
     }
 
     private static void AddHost(AnsibleGroups groups, string group, List<string> words, int number)
@@ -54,7 +54,7 @@ internal static class AnsibleIni
         foreach (var word in words.Skip(1))
         {
             var sign = word.IndexOf('=', StringComparison.Ordinal);
-            if (sign <= 0) throw new HostFileException(number, $"'{HostSelector.Shown(word)}' must look like name=value.");
+            if (sign <= 0) throw new HostFileException(number, $"'{HostSelector.Shown(word)}' must have the format name=value.");
             variables[word[..sign]] = Typed(word[(sign + 1)..]);
         }
 
@@ -87,5 +87,5 @@ internal static class AnsibleIni
     }
 
     private static List<string> Words(string line, int number) => ShellWords.Split(line, ShellDialect.Ansible)
-        ?? throw new HostFileException(number, "A quotation mark is not closed.");
+        ?? throw new HostFileException(number, "A closing quotation mark is missing.");
 }

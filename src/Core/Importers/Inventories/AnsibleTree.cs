@@ -11,7 +11,7 @@ internal static class AnsibleTree
     /// <summary>Reads a tree into groups. Hosts are a mapping with variables (YAML) or a list of names (JSON); children likewise.</summary>
     public static void Read(RawNode root, AnsibleGroups groups, HostFileBuilder found)
     {
-        if (root is not RawMap map) throw new HostFileException(root.Mark.Line, "An Ansible inventory is a mapping of groups, such as 'all:'.");
+        if (root is not RawMap map) throw new HostFileException(root.Mark.Line, "An Ansible inventory must be a mapping of groups, such as 'all:'.");
         foreach (var group in map.Fields.Where(f => f.Name != Meta)) Group(group, groups, found);
         if (map[Meta] is not RawMap meta || meta["hostvars"] is not RawMap hosts) return;
         // A host that only has variables is in no group.
@@ -73,7 +73,7 @@ internal static class AnsibleTree
                 break;
             default:
                 throw new HostFileException(
-                    hosts.Mark.Line, $"The hosts of the group {HostSelector.Shown(group)} must be a mapping, each name with a colon behind it.");
+                    hosts.Mark.Line, $"The hosts of the group {HostSelector.Shown(group)} must be a mapping. Add a colon after each host name.");
         }
     }
 
@@ -97,5 +97,5 @@ internal static class AnsibleTree
     }
 
     private static HostFileException Wrong(RawField field) =>
-        new(field.Mark.Line, $"'{HostSelector.Shown(field.Name)}' is not expected here. A group has hosts, vars and children.");
+        new(field.Mark.Line, $"Unexpected key '{HostSelector.Shown(field.Name)}'. A group can contain hosts, vars and children.");
 }

@@ -31,19 +31,19 @@ internal static class CsvHosts
             if (!Next(rows, out var names)) return;
             var fields = HostFields.Of(names) ?? throw NoNames(rows, names);
             var twice = names.Where(n => n.Length > 0).GroupBy(n => n, StringComparer.OrdinalIgnoreCase).FirstOrDefault(g => g.Count() > 1);
-            if (twice is not null) throw new HostFileException((int)rows.LineNumber, $"Two columns are called '{HostSelector.Shown(twice.Key)}'.");
+            if (twice is not null) throw new HostFileException((int)rows.LineNumber, $"Two columns are named '{HostSelector.Shown(twice.Key)}'.");
             if (fields.Twice is { } same)
-                throw new HostFileException((int)rows.LineNumber, $"Two columns would be the label '{HostSelector.Shown(same)}'.");
+                throw new HostFileException((int)rows.LineNumber, $"Two columns map to the same label, '{HostSelector.Shown(same)}'.");
             while (Next(rows, out var row))
             {
                 var line = (int)rows.LineNumber;
                 if (row.Count == names.Count) fields.Add([.. row.Select(v => new RawScalar(new(line, 1), ScalarKind.Text, v))], line, found);
-                else found.Problem(line, $"The row has {row.Count} fields, and there are {names.Count} columns.");
+                else found.Problem(line, $"The row has {row.Count} fields, but the header has {names.Count} columns.");
             }
         }
         catch (CsvFormatException e)
         {
-            throw new HostFileException((int)e.LineNumber, "The table is damaged here; often a quotation mark is not closed or not doubled.");
+            throw new HostFileException((int)e.LineNumber, "Invalid CSV. Check for an unclosed or unescaped quotation mark.");
         }
     }
 
@@ -66,10 +66,11 @@ internal static class CsvHosts
         for (var n = 0; n < MaxTitleRows && Next(rows, out var row); n++)
         {
             if (row.Count > 1 && HostFields.Of(row) is not null)
-                return new(line, $"The column names must be in the first line; here they are in line {rows.LineNumber}. Delete the lines before it.");
+                return new(line, $"The column names must be on the first line, but are on line {rows.LineNumber}. Delete the lines above them.");
         }
 
         var seen = HostSelector.Shown(string.Join(", ", first));
-        return new(line, $"The first line must hold the column names: name, and any of address, port, user, environment, labels. It holds: {seen}");
+        return new(line, "The first line must contain the column names: name, and optionally address, port, user, environment and labels. Found: "
+            + $"{seen}");
     }
 }

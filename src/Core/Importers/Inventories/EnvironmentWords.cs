@@ -50,5 +50,5 @@ public sealed class EnvironmentWords
 
     /// <summary>How to tell an import what a word means.</summary>
     internal static string Advice(string word) =>
-        $"Say what it means: --environment-map {HostSelector.Shown(word)}=staging (API: environment_map).";
+        $"Map it to an environment, for example with --environment-map {HostSelector.Shown(word)}=staging (API: environment_map).";
 }

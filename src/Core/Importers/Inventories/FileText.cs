@@ -7,12 +7,13 @@ internal static class FileText
     /// <exception cref="HostFileException">It is neither.</exception>
     public static string Decode(ReadOnlySpan<byte> bytes)
     {
-        if (bytes.Length > HostFile.MaxBytes) throw new HostFileException(0, $"The file has more than {HostFile.MaxBytes >> 20} MiB.");
+        if (bytes.Length > HostFile.MaxBytes) throw new HostFileException(0, $"The file is larger than {HostFile.MaxBytes >> 20} MiB.");
         var encoding = Encoding(bytes);
         try
         {
             var text = encoding.GetString(bytes).TrimStart('\uFEFF');
-            if (text.Contains('\0', StringComparison.Ordinal)) throw new HostFileException(0, "The file is not text: it holds NUL characters.");
+            if (text.Contains('\0', StringComparison.Ordinal))
+                throw new HostFileException(0, "The file is not a text file: it contains NUL characters.");
             return text.Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
         }
         catch (DecoderFallbackException e)

@@ -75,7 +75,8 @@ internal sealed class HostFields
         }
 
         if (fields._parts.TryGetValue(Address, out var taken) && fields._labels.Find(l => IsAddress(l.Label)) is { Label: { } other })
-            fields._choice = $"The address of a host is its '{HostSelector.Shown(names[taken])}'; '{HostSelector.Shown(other)}' became a label.";
+            fields._choice = $"Using '{HostSelector.Shown(names[taken])}' as the host address; '{HostSelector.Shown(other)}' was imported as a "
+                + "label.";
         return fields;
     }
 
@@ -118,7 +119,7 @@ internal sealed class HostFields
     private static string? OneOf(string? addresses, string name, HostFileBuilder found)
     {
         if (addresses?.Split([' ', ',', ';', '\n'], StringSplitOptions.RemoveEmptyEntries) is not [var first, _, ..]) return addresses;
-        found.Warn($"{HostSelector.Shown(name)} has several addresses; {HostSelector.Shown(first)} was taken.");
+        found.Warn($"{HostSelector.Shown(name)} has multiple addresses; using {HostSelector.Shown(first)}.");
         return first;
     }
 

@@ -25,17 +25,19 @@ internal sealed class HostFileBuilder(EnvironmentWords environments)
     public void Add(ListedHost host)
     {
         if (!InventoryHost.IsName(host.Name))
-            Problem(host.Line, $"'{HostSelector.Shown(host.Name)}' cannot be a host's name: a letter or digit, then letters, digits, . _ -");
+            Problem(host.Line,
+                $"'{HostSelector.Shown(host.Name)}' is not a valid host name. Use letters, digits, dots, underscores or dashes, starting with a "
+                    + "letter or digit.");
         else if (_hosts.Count >= InventoryHost.MaxHosts)
             throw new HostFileException(host.Line, $"The file lists more than {InventoryHost.MaxHosts} hosts.");
-        else if (!_hosts.TryAdd(host.Name, host)) Problem(host.Line, $"Host {host.Name} is listed twice, first in line {_hosts[host.Name].Line}.");
+        else if (!_hosts.TryAdd(host.Name, host)) Problem(host.Line, $"Host {host.Name} is listed twice, first on line {_hosts[host.Name].Line}.");
     }
 
     /// <summary>Notes a host that is not imported.</summary>
     public void LeaveOut(string host, string reason)
     {
         _leftOutCount++;
-        var message = $"Host {HostSelector.Shown(host)} was left out: {reason}.";
+        var message = $"Host {HostSelector.Shown(host)} was skipped: {reason}.";
         if (_leftOut.Count < MostMessages) _leftOut.Add(message);
         Warn(message);
     }
@@ -44,7 +46,7 @@ internal sealed class HostFileBuilder(EnvironmentWords environments)
     public void Problem(int line, string message)
     {
         if (_problems.Count < MostMessages) _problems.Add(line > 0 ? $"Line {line.ToString(CultureInfo.InvariantCulture)}: {message}" : message);
-        else if (_problems.Count == MostMessages) _problems.Add("There are more problems.");
+        else if (_problems.Count == MostMessages) _problems.Add("More problems were found but are not shown.");
     }
 
     /// <summary>Notes what was left out.</summary>
@@ -55,7 +57,7 @@ internal sealed class HostFileBuilder(EnvironmentWords environments)
 
     /// <summary>Notes a jump host that nobody can read out of an option.</summary>
     public void WarnOfProxy(string host, string option) =>
-        Warn($"The {option} of {HostSelector.Shown(host)} was not read; set its jump host by hand.");
+        Warn($"The {option} of {HostSelector.Shown(host)} was not imported; set its jump host manually.");
 
     /// <summary>Reads a port.</summary>
     public int? Port(string? text, int line)
@@ -65,7 +67,7 @@ internal sealed class HostFileBuilder(EnvironmentWords environments)
         var number = text.Trim();
         if (number.EndsWith(".0", StringComparison.Ordinal)) number = number[..^2];
         if (int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port is > 0 and < 65536) return port;
-        Problem(line, $"'{HostSelector.Shown(text)}' is not a port: an integer from 1 to 65535.");
+        Problem(line, $"'{HostSelector.Shown(text)}' is not a valid port. Use an integer from 1 to 65535.");
         return null;
     }
 
@@ -75,7 +77,7 @@ internal sealed class HostFileBuilder(EnvironmentWords environments)
         if (string.IsNullOrWhiteSpace(text)) return null;
         var name = text.Trim();
         if (WireNames<BecomeMethod>.TryParse(name[(name.LastIndexOf('.') + 1)..], out var method)) return method;
-        Warn($"Steps act as another account by sudo or doas, not by {HostSelector.Shown(name)}; sudo was taken.");
+        Warn($"The privilege escalation method {HostSelector.Shown(name)} is not supported (only sudo and doas are); using sudo.");
         return null;
     }
 
@@ -85,7 +87,7 @@ internal sealed class HostFileBuilder(EnvironmentWords environments)
         if (string.IsNullOrWhiteSpace(text)) return null;
         if (environments.Find(text.Trim()) is { } known) return known;
         if (_unknownEnvironments.Add(text.Trim()))
-            Problem(line, $"'{HostSelector.Shown(text)}' is not an environment: dev, staging or prod. {EnvironmentWords.Advice(text.Trim())}");
+            Problem(line, $"'{HostSelector.Shown(text)}' is not a valid environment (dev, staging or prod). {EnvironmentWords.Advice(text.Trim())}");
         return null;
     }
 
@@ -118,7 +120,7 @@ internal sealed class HostFileBuilder(EnvironmentWords environments)
             var isTaken = !word.Contains(' ', StringComparison.Ordinal) && HostRules.LabelProblem(key, word) is null
                 && length + word.Length < HostRules.MaxLabelWords;
             if (isTaken) taken.Add(word);
-            else Warn($"Not taken into the label {key}: {HostSelector.Shown(word)}.");
+            else Warn($"Value not imported for the label {key}: {HostSelector.Shown(word)}.");
             length += isTaken ? word.Length + 1 : 0;
         }
 
@@ -142,15 +144,17 @@ internal sealed class HostFileBuilder(EnvironmentWords environments)
     public HostFile Build()
     {
         if (_problems.Count == 0) Connect();
-        Name("Not taken as labels (lists, templates, long texts or possible secrets)", _noLabels);
-        Name($"Not taken as labels, because a host has at most {HostRules.MaxLabels}", _tooMany);
-        Name("Passwords for sudo are not imported: store them with cavra credential put and name them with --become-credential. Hosts", _passwords);
+        Name("Not imported as labels (lists, templates, long values or possible secrets)", _noLabels);
+        Name($"Not imported because a host can have at most {HostRules.MaxLabels} labels", _tooMany);
+        Name("Sudo passwords are not imported. Save them with cavra credential put and assign them with --become-credential. Affected "
+            + "hosts", _passwords);
         foreach (var (account, hosts) in _accounts.Take(MostMessages))
-            Name($"Ansible acts as {HostSelector.Shown(account)} here; write become: {HostSelector.Shown(account)} at the steps. Hosts", hosts);
+            Name($"Ansible runs tasks as {HostSelector.Shown(account)}; set become: {HostSelector.Shown(account)} on the steps. Affected "
+                + "hosts", hosts);
         if (_hosts.Count == 0 && _problems.Count == 0)
         {
-            Problem(0, _leftOutCount == 0 ? "The file lists no host."
-                : $"The file lists no host that can be imported: all {_leftOutCount} were left out.");
+            Problem(0, _leftOutCount == 0 ? "The file lists no hosts."
+                : $"The file has no hosts that can be imported: all {_leftOutCount} were skipped.");
             foreach (var message in _leftOut) Problem(0, message);
         }
 
@@ -178,7 +182,7 @@ internal sealed class HostFileBuilder(EnvironmentWords environments)
         foreach (var same in machines.Where(m => m.Skip(1).Any()).Take(MostMessages))
         {
             var names = string.Join(", ", same.Select(h => h.Name).Take(5)) + (same.Skip(5).Any() ? ", ..." : "");
-            Warn($"The same address has several names: {names}. A selector that means them all acts on that machine several times.");
+            Warn($"Multiple hosts share one address: {names}. A step that selects all of them runs on that machine more than once.");
         }
     }
 }

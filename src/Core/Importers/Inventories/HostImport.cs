@@ -57,8 +57,8 @@ public sealed class HostImport
         if (listed.IsImplied && before is not null && before.Source != _options.Source) return;
         if (before is not null && before.Source != _options.Source && !_options.Adopt)
         {
-            var owner = before.Source is { } source ? $"belongs to the source {source}" : "was added by hand";
-            Problem(listed, $"{owner}. Allow the import to adopt it, or take it out of the file.");
+            var owner = before.Source is { } source ? $"belongs to the source {source}" : "was added manually";
+            Problem(listed, $"{owner}. Allow the import to adopt it (--adopt), or remove it from the file.");
             return;
         }
 
@@ -76,8 +76,8 @@ public sealed class HostImport
     {
         var environment = listed.Environment ?? _options.Environment ?? before?.Environment;
         var user = listed.User ?? _options.User ?? before?.User ?? listed.OtherUser;
-        if (environment is null) Problem(listed, "has no environment, and none was given for the import.");
-        if (user is null) Problem(listed, "has no user, and none was given for the import.");
+        if (environment is null) Problem(listed, "has no environment, and the import has no default environment.");
+        if (user is null) Problem(listed, "has no user, and the import has no default user.");
         if (environment is null || user is null) return null;
         return new()
         {
@@ -101,9 +101,10 @@ public sealed class HostImport
     private void CheckWhole(int missing, int known)
     {
         if (_after.Count > InventoryHost.MaxHosts)
-            _problems.Add($"The inventory would have {_after.Count} hosts; at most {InventoryHost.MaxHosts} are possible.");
+            _problems.Add($"The inventory would have {_after.Count} hosts; the limit is {InventoryHost.MaxHosts}.");
         if (!_options.AllowMissing && missing > FewMissing && missing * 2 > known)
-            _problems.Add($"{missing} of the {known} hosts of {_options.Source} are not in the file. If that is right, allow missing hosts.");
+            _problems.Add($"{missing} of the {known} hosts from {_options.Source} are not in the file. If this is intended, allow missing hosts "
+                + "(--allow-missing).");
         var touched = _added.Concat(_changed.Select(c => c.Host));
         _problems.AddRange(touched.Select(h => JumpHosts.Problem(h, _after)).OfType<string>().Distinct(StringComparer.Ordinal).Take(MostProblems));
     }

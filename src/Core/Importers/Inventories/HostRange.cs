@@ -19,7 +19,7 @@ internal static class HostRange
             var before = rest[..open].ToString();
             var values = Values(rest[(open + 1)..close].ToString(), pattern, line);
             if ((long)names.Count * values.Count > InventoryHost.MaxHosts)
-                throw new HostFileException(line, $"'{HostSelector.Shown(pattern)}' stands for more than {InventoryHost.MaxHosts} hosts.");
+                throw new HostFileException(line, $"'{HostSelector.Shown(pattern)}' expands to more than {InventoryHost.MaxHosts} hosts.");
             names = [.. from name in names from value in values select name + before + value];
             rest = rest[(close + 1)..];
         }
@@ -51,5 +51,5 @@ internal static class HostRange
     private static bool TryNumber(string text, out int number) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
 
     private static HostFileException Wrong(string pattern, int line) =>
-        new(line, $"The range in '{HostSelector.Shown(pattern)}' cannot be read; it looks like web[01:20] or db-[a:f].");
+        new(line, $"The range in '{HostSelector.Shown(pattern)}' is invalid. Use a range such as web[01:20] or db-[a:f].");
 }

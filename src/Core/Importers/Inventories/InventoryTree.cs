@@ -39,7 +39,7 @@ internal sealed class InventoryTree
         try
         {
             tree._parser.Consume<StreamStart>();
-            if (tree._parser.TryConsume<StreamEnd>(out _)) throw new HostFileException(0, "The file lists no host.");
+            if (tree._parser.TryConsume<StreamEnd>(out _)) throw new HostFileException(0, "The file lists no hosts.");
             tree._parser.Consume<DocumentStart>();
             var root = tree.Node(0);
             tree._parser.Consume<DocumentEnd>();
@@ -68,7 +68,7 @@ internal sealed class InventoryTree
         }
         catch (InvalidOperationException)
         {
-            throw new HostFileException(0, "Not valid JSON: a text holds half a surrogate pair.");
+            throw new HostFileException(0, "Not valid JSON: a string contains an unpaired surrogate.");
         }
     }
 
@@ -88,7 +88,7 @@ internal sealed class InventoryTree
         if (_parser.TryConsume<AnchorAlias>(out var alias))
         {
             if (!_anchors.TryGetValue(alias.Value.Value, out var target))
-                throw new HostFileException(mark.Line, $"The alias *{HostSelector.Shown(alias.Value.Value)} names no anchor before it.");
+                throw new HostFileException(mark.Line, $"The alias *{HostSelector.Shown(alias.Value.Value)} refers to an undefined anchor.");
             Count(target.Weight, mark);
             return target;
         }
@@ -128,7 +128,7 @@ internal sealed class InventoryTree
             var at = At(_parser.Current!.Start);
             if (Node(depth + 1) is not RawScalar key) throw new HostFileException(at.Line, "A key must be plain text.");
             if (!fields.TryAdd(key.Text, new RawField(at, key.Text, Node(depth + 1))))
-                throw new HostFileException(at.Line, $"'{HostSelector.Shown(key.Text)}' stands here twice.");
+                throw new HostFileException(at.Line, $"Duplicate key '{HostSelector.Shown(key.Text)}'.");
         }
 
         return new RawMap(mark, [.. fields.Values], 1 + fields.Values.Sum(f => 1 + f.Value.Weight));
@@ -137,7 +137,7 @@ internal sealed class InventoryTree
     private void Count(int nodes, Mark mark)
     {
         _nodes += nodes;
-        if (_nodes > MaxNodes) throw new HostFileException(mark.Line, $"The file has more than {MaxNodes} values, aliases counted as copies.");
+        if (_nodes > MaxNodes) throw new HostFileException(mark.Line, $"The file has more than {MaxNodes} values after aliases are expanded.");
     }
 
     private static Mark At(YamlDotNet.Core.Mark mark) => new((int)Math.Max(1, mark.Line), (int)Math.Max(1, mark.Column));

@@ -21,7 +21,7 @@ internal static class JsonHosts
         foreach (var item in list.Items)
         {
             number++;
-            if (item is not RawMap host) found.Problem(0, $"Entry {number} is not an object with the fields of a host.");
+            if (item is not RawMap host) found.Problem(0, $"Entry {number} must be an object with host fields.");
             else if (HostFields.Of([.. host.Fields.Select(f => f.Name)]) is not { } fields) found.Problem(0, $"Entry {number} has no 'name'.");
             else fields.Add([.. host.Fields.Select(f => f.Value)], 0, found);
         }

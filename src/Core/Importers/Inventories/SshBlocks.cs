@@ -66,11 +66,11 @@ internal sealed class SshBlocks
             case "match":
                 var words = Words(value, line);
                 var isAll = words is ["all"];
-                if (!isAll && words is not ["originalhost", _]) found.Warn("Match blocks were not read.");
+                if (!isAll && words is not ["originalhost", _]) found.Warn("Match blocks were skipped.");
                 Begin(isAll ? ["*"] : words is ["originalhost", var names] ? [.. names.Split(',')] : [], 0);
                 break;
             case "include":
-                found.Warn("Included files were not read; import them on their own.");
+                found.Warn("Included files were skipped; import them separately.");
                 break;
             // A command is the whole rest of the line.
             case "proxycommand":
@@ -101,7 +101,7 @@ internal sealed class SshBlocks
     }
 
     private static List<string> Words(string value, int line) => ShellWords.Split(value, ShellDialect.Ssh)
-        ?? throw new HostFileException(line, "A quotation mark is not closed.");
+        ?? throw new HostFileException(line, "A closing quotation mark is missing.");
 
     private sealed record Block(List<string> Patterns)
     {

@@ -40,15 +40,15 @@ internal static partial class RundeckJob
     internal static RunbookDraft Read(SourceList jobs, string file)
     {
         if (jobs.Items is not [SourceMap job, ..])
-            throw new ImportException(ImportException.UnknownFormat, jobs.Line, "there is no job in the file");
+            throw new ImportException(ImportException.UnknownFormat, jobs.Line, "the file contains no jobs");
         var name = job.Text("name") ?? Path.GetFileNameWithoutExtension(file);
         var group = job.Text("group") is { } path ? path.Trim('/') + "/" : "";
-        var draft = new RunbookDraft($"Made from the Rundeck job {group}{name} in {Path.GetFileName(file)}.", Path.GetFileName(file), name)
+        var draft = new RunbookDraft($"Imported from the Rundeck job {group}{name} in {Path.GetFileName(file)}.", Path.GetFileName(file), name)
         {
             Description = job.Text("description"),
         };
         foreach (var other in jobs.Items.Skip(1).OfType<SourceMap>())
-            draft.Miss(other.Line, $"the job {other.Text("name")}", "a runbook is one job: put this one into a file of its own");
+            draft.Miss(other.Line, $"the job {other.Text("name")}", "each runbook holds one job, so move this job to its own file");
         var options = RundeckOptions.Read(job["options"], draft);
         var (hosts, rollout) = RundeckNodes.Read(job, options, draft);
         RundeckSteps.Read(job["sequence"], options, draft, step =>
@@ -60,7 +60,7 @@ internal static partial class RundeckJob
         foreach (var part in job.Fields.Where(f => !Bookkeeping.Contains(f.Name) && !IsEmpty(f.Value))) Rest(part, draft);
         Switches(job, hosts, draft);
         if (job["executionEnabled"] is SourceText { IsYes: false } disabled)
-            draft.Open(disabled.Line, "executionEnabled: false", "a stored runbook can be started; store it when it may");
+            draft.Open(disabled.Line, "executionEnabled: false", "any saved runbook can be started, so save this one only when it is ready to run");
         return draft;
     }
 
@@ -72,25 +72,25 @@ internal static partial class RundeckJob
             draft.Miss(
                 job["multipleExecutions"]!.Line,
                 "multipleExecutions: true",
-                "a run locks its hosts: write lock: false at the steps that may run twice at once"
+                "a run locks its hosts; set lock: false on steps that can run concurrently"
             );
         else if (hosts is null && job["multipleExecutions"] is { } once)
             draft.Miss(
                 once.Line,
                 "multipleExecutions: false",
-                "write targets with what only one run may act on at a time, such as targets: [backup]"
+                "to prevent concurrent runs, set targets to a shared resource, such as targets: [backup]"
             );
         if (job.IsYes("nodeFilterEditable"))
             draft.Miss(
                 job["nodeFilterEditable"]!.Line,
                 "nodeFilterEditable: true",
-                "for hosts that the operator names write hosts: \"{{inputs.hosts}}\" with an input of type hosts"
+                "to let the operator select hosts, set hosts: \"{{inputs.hosts}}\" and declare an input of type hosts"
             );
         if (job["nodesSelectedByDefault"] is SourceText { IsYes: false } none)
             draft.Open(
                 none.Line,
                 "nodesSelectedByDefault: false",
-                "for hosts that the operator names write hosts: \"{{inputs.hosts}}\" with an input of type hosts"
+                "to let the operator select hosts, set hosts: \"{{inputs.hosts}}\" and declare an input of type hosts"
             );
     }
 
@@ -106,17 +106,17 @@ internal static partial class RundeckJob
     private static void Rest(SourceField part, RunbookDraft draft)
     {
         if (part.Name is "orchestrator" or "runnerSelector" or "runner")
-            draft.Open(part.Line, part.Name, "it decides which nodes take part, and in which order: write hosts and rollout");
+            draft.Open(part.Line, part.Name, "set hosts and rollout to control which hosts are used and in what order");
         else
             draft.Miss(part.Line, part.Name, Instead(part.Name));
     }
 
     private static string Instead(string field) => field switch
     {
-        "schedule" or "schedules" => "start the runbook from your scheduler with: cavra run start",
-        "notification" => "notifications are set for the installation, not in a runbook",
-        "retry" => "write retry: {max_attempts: N} at the steps that may run again",
-        _ => "a runbook has no such field; leave it out, or say it in a step",
+        "schedule" or "schedules" => "schedule the runbook with cavra schedule add, or call cavra run start from your scheduler",
+        "notification" => "notifications are configured on the server, not in runbooks",
+        "retry" => "set retry: {max_attempts: N} on the steps that are safe to retry",
+        _ => "runbooks have no equivalent field; omit it, or reproduce its effect in a step",
     };
 
     /// <summary>Rundeck's limit is for the whole job, so no step may take longer either.</summary>
@@ -142,13 +142,13 @@ internal static partial class RundeckJob
 
         if (text.Contains('$', StringComparison.Ordinal) || total <= TimeSpan.Zero || total > Longest)
         {
-            draft.Miss(line, $"timeout: {text}", "write timeout at the steps, from 1s to 24h");
+            draft.Miss(line, $"timeout: {text}", "set a timeout from 1s to 24h on each step");
             return;
         }
 
         foreach (var step in draft.Steps) step.Timeout = DurationText.Format(total);
         if (draft.Steps.Find(s => s.Use is not null) is { Use: { } used })
-            draft.Miss(line, $"timeout: {text} for {used}", "write timeout at the steps of that runbook");
+            draft.Miss(line, $"timeout: {text} for {used}", "set timeout on the steps of that runbook");
     }
 
     [GeneratedRegex(@"(?<amount>\d+)\s*(?<unit>[smhd])?", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]

@@ -21,7 +21,7 @@ internal static partial class RundeckJobReference
             var value = i + 1 < words.Count && !Option().IsMatch(words[i + 1]) ? words[i + 1] : null;
             if (Option().Match(words[i]) is not { Success: true } option || value is null)
             {
-                draft.Open(job.Line, $"{words[i]} for {id}", "write it under with, as the name of an input and its value");
+                draft.Open(job.Line, $"{words[i]} for {id}", "pass it under with: as an input name and value");
                 continue;
             }
 
@@ -31,11 +31,11 @@ internal static partial class RundeckJobReference
         }
 
         if (job.IsYes("importOptions"))
-            draft.Open(job.Line, $"importOptions for {id}", "write each option of that job under with, such as mode: \"{{inputs.mode}}\"");
+            draft.Open(job.Line, $"importOptions for {id}", "pass each option of that job under with:, such as mode: \"{{inputs.mode}}\"");
         if (job.IsYes("nodeStep"))
-            draft.Open(job.Line, $"nodeStep for {id}", "its steps go over their own hosts; give it the hosts by an input of type hosts");
+            draft.Open(job.Line, $"nodeStep for {id}", "its steps run on their own hosts; pass the hosts through an input of type hosts");
         foreach (var part in job.Fields.Where(f => !Known.Contains(f.Name)))
-            draft.Open(part.Line, $"{part.Name} for {id}", "the steps of a used runbook keep what their own file says");
+            draft.Open(part.Line, $"{part.Name} for {id}", "the steps of another runbook cannot be overridden");
         return use;
     }
 
@@ -47,7 +47,7 @@ internal static partial class RundeckJobReference
             var found = options.Resolve(match);
             if (found is InputReference input) return $"{{{{inputs.{input.Name}}}}}";
             first ??= found as UnknownReference
-                ?? new("a secret", "name the credential in the steps of that runbook: secrets are not handed from one to the other");
+                ?? new("a secret", "reference the credential in that runbook's steps, because secrets are not passed between runbooks");
             return "";
         });
         unknown = first;

@@ -22,12 +22,12 @@ internal static class RundeckNodes
         if (!parts.Exists(f => f.Name is "filter" or "filterExclude" or "include" or "exclude"))
         {
             draft.Miss(job.Line, "no node filter: the job ran on the Rundeck server",
-                "its steps run on a worker, in a sandbox: write hosts, or connector: host for the worker's own machine");
+                "the steps run in a sandbox on a worker; set hosts, or set connector: host to run them on the worker's own machine");
             return default;
         }
 
         foreach (var part in parts.Where(f => !Known.Contains(f.Name)))
-            draft.Open(part.Line, $"{part.Name} in nodefilters", "write into hosts what it selects");
+            draft.Open(part.Line, $"{part.Name} in nodefilters", "add an equivalent selector to hosts");
         var hosts = Hosts(parts, options, draft);
         var dispatch = filters["dispatch"] as SourceMap;
         if (new DraftStep(0, "") { Hosts = hosts }.HasSeveralHosts) Order(dispatch, draft);
@@ -47,7 +47,7 @@ internal static class RundeckNodes
         draft.Open(
             filters[0].Line,
             $"the node filter {shown}",
-            "write hosts with names (web-1, web-2) or labels (group=web, site=fra); until then the operator names them"
+            "set hosts to names (web-1, web-2) or labels (group=web, site=fra); until then, the operator selects hosts for each run"
         );
         return draft.HostsInput(filters[0].Line);
     }
@@ -74,7 +74,7 @@ internal static class RundeckNodes
         {
             if (part.Name == "rankAttribute" || (part.Name == "rankOrder" && part.Value is SourceText { Text: "descending" }))
                 draft.Open(part.Line, $"{part.Name}: {(part.Value as SourceText)?.Text}",
-                    "hosts are taken in the order of their names; where another one counts, write a step for each host");
+                    "hosts are processed in name order; if you need a different order, add a step for each host");
         }
     }
 
@@ -84,12 +84,12 @@ internal static class RundeckNodes
         var threads = dispatch.Text("threadcount");
         if (threads is not null && (!int.TryParse(threads, out var count) || count < 1))
         {
-            draft.Miss(dispatch["threadcount"]!.Line, $"threadcount: {threads}", "write rollout: {at_once: N} with a number or a percentage");
+            draft.Miss(dispatch["threadcount"]!.Line, $"threadcount: {threads}", "set rollout: {at_once: N} to a number or a percentage");
             threads = null;
         }
 
         if (dispatch.IsYes("successOnEmptyNodeFilter"))
-            draft.Miss(dispatch.Line, "successOnEmptyNodeFilter", "a selector that fits no host is an error");
+            draft.Miss(dispatch.Line, "successOnEmptyNodeFilter", "a selector that matches no hosts is always an error");
         var rollout = new DraftRollout(threads is "1" ? null : threads, dispatch.IsYes("keepgoing") ? "100%" : null);
         return rollout == new DraftRollout() ? null : rollout;
     }

@@ -51,14 +51,14 @@ internal sealed partial class RundeckOptions
     internal ScriptReference Resolve(Match match)
     {
         if (match.Groups["option"] is { Success: true, Value: var option })
-            return _options.GetValueOrDefault(option) ?? new UnknownReference(match.Value, $"the job has no option {option}: write its value");
+            return _options.GetValueOrDefault(option) ?? new UnknownReference(match.Value, $"the job has no option {option}, so use a literal value");
         if (
             match.Groups["variable"] is { Success: true, Value: var variable }
             && _options.FirstOrDefault(o => VariableOf(o.Key) == variable) is { Value: { } found }
         )
             return found;
         return new UnknownReference(match.Value, match.Value.Contains("node.", StringComparison.Ordinal)
-            ? "ask the host itself, as with $(hostname)" : "write the value, or declare an input for it");
+            ? "read the value on the host, for example with $(hostname)" : "use a literal value, or declare an input for it");
     }
 
     /// <summary>Everything that Rundeck puts in place before a script runs.</summary>
@@ -74,7 +74,7 @@ internal sealed partial class RundeckOptions
         var input = new DraftInput(option.Line, DraftInput.NameOf(name));
         if (name.Length == 0 || _options.ContainsKey(name) || draft.Inputs.Exists(i => i.Name == input.Name))
         {
-            draft.Miss(option.Line, $"a second option {name}", "give each option a name of its own");
+            draft.Miss(option.Line, $"a second option {name}", "give each option a unique name");
             return;
         }
 
@@ -107,11 +107,13 @@ internal sealed partial class RundeckOptions
             var isSplit = input.IsBare || draft.Steps.Exists(s => s.With.ContainsValue(template));
             if (!isSplit || !string.IsNullOrWhiteSpace(delimiter))
             {
-                draft.Miss(input.Line, what, $"a command gets one text with '{delimiter}' between the values: see that enum and pattern allow that");
+                draft.Miss(input.Line, what,
+                    $"the command receives one string with the values separated by '{delimiter}'; check that enum and pattern allow this");
             }
             else if (draft.Steps.Exists(s => s.Hosts?.Contains(template, StringComparison.Ordinal) == true))
             {
-                draft.Open(input.Line, what, "it says the hosts, and each value is a word of a command: write an input of type list for the command");
+                draft.Open(input.Line, what,
+                    "the option both selects hosts and supplies command arguments; declare a separate input of type list for the command");
             }
             else
             {
@@ -133,26 +135,26 @@ internal sealed partial class RundeckOptions
         if (values.Count == 0) return;
         // Values that are not enforced are suggestions: an enum would refuse all others.
         if (option.IsYes("enforced")) input.Enum = values;
-        else input.Description = $"{input.Description} Such as {string.Join(", ", values)}.".Trim();
+        else input.Description = $"{input.Description} Examples: {string.Join(", ", values)}.".Trim();
     }
 
     private static void Missing(string name, SourceMap option, RunbookDraft draft)
     {
         if (option.IsYes("isDate"))
-            draft.Miss(option.Line, $"option {name}: isDate", "write a pattern such as [0-9]{4}-[0-9]{2}-[0-9]{2}");
+            draft.Miss(option.Line, $"option {name}: isDate", "set a pattern such as [0-9]{4}-[0-9]{2}-[0-9]{2}");
         if (option.Text("type") is { } type && type != "text")
             draft.Miss(
                 option.Line,
                 $"option {name}: type {type}",
-                type == "file" ? "give the input type: file; in a command it is the file's path" : "an input has no such type"
+                type == "file" ? "set type: file on the input; commands receive the file's path" : "inputs have no equivalent type"
             );
         if (option.Text("optionValuesPluginType") is not null)
-            draft.Miss(option.Line, $"option {name}: values of a plugin", "write the allowed values as enum");
+            draft.Miss(option.Line, $"option {name}: values provided by a plugin", "list the allowed values under enum");
         foreach (var part in option.Fields.Where(f => !Known.Contains(f.Name) && f.Value is not SourceText { Text: "" or "false" }))
             draft.Miss(
                 part.Line,
                 $"option {name}: {part.Name}",
-                part.Name == "valuesUrl" ? "write the allowed values as enum" : "an input has no such field"
+                part.Name == "valuesUrl" ? "list the allowed values under enum" : "inputs have no equivalent field"
             );
     }
 }

@@ -27,28 +27,28 @@ internal static partial class RundeckSteps
     {
         var map = sequence as SourceMap;
         var commands = (sequence as SourceList ?? map?["commands"] as SourceList)?.Items ?? [];
-        if (commands.Count == 0) draft.MissStep(sequence?.Line ?? 1, "The work", "the job has no steps", "write the steps");
+        if (commands.Count == 0) draft.MissStep(sequence?.Line ?? 1, "Add steps", "the job has no steps", "add the steps manually");
         foreach (var command in commands) Add(command, options, draft, place);
         if (map is null) return;
         if (map.IsYes("keepgoing")) KeepGoing(map["keepgoing"]!.Line, draft);
         // Exports name the strategy there once more, without settings.
         foreach (var part in map.Fields.Where(f => f.Name == "pluginConfig" && !RundeckJob.IsEmpty(f.Value)))
-            draft.Miss(part.Line, "pluginConfig", "what a log filter finds, a step can find with outputs");
+            draft.Miss(part.Line, "pluginConfig", "use step outputs to capture values instead of a log filter");
         var strategy = map.Text("strategy") ?? "node-first";
         if (draft.Steps.Count < 2 || strategy is "step-first" or "sequential") return;
         var line = map["strategy"]?.Line ?? map.Line;
         if (strategy != "node-first")
-            draft.Open(line, $"strategy: {strategy}", "here the steps run one after the other; write when at those that depend on something");
+            draft.Open(line, $"strategy: {strategy}", "steps run sequentially; add when conditions to steps that depend on earlier results");
         else if (draft.Steps.Exists(s => s.HasSeveralHosts) && !draft.Group(0))
             draft.Open(line, $"strategy: {strategy}",
-                "here each step goes over all hosts before the next one begins; write what must happen on one host after the other as one script");
+                "each step runs on all hosts before the next step starts; combine steps that must run host by host into one script");
     }
 
     private static void KeepGoing(int line, RunbookDraft draft)
     {
         draft.Steps.ForEach(s => s.ContinuesOnFailure = true);
         foreach (var used in draft.Steps.Select(s => s.Use).OfType<string>().Distinct())
-            draft.Miss(line, $"keepgoing for {used}", "write on_failure: continue at the steps of that runbook");
+            draft.Miss(line, $"keepgoing for {used}", "set on_failure: continue on the steps of that runbook");
     }
 
     private static void Add(SourceNode node, RundeckOptions options, RunbookDraft draft, Action<DraftStep> place)
@@ -56,8 +56,8 @@ internal static partial class RundeckSteps
         var command = node as SourceMap ?? new SourceMap(node.Line, []);
         if ((command["enabled"] ?? (command["jobref"] as SourceMap)?["enabled"]) is SourceText { IsYes: false, Text.Length: > 0 })
         {
-            draft.Miss(command.Line, $"the step '{command.Text("description") ?? NameOf(command, Script(command, out _))}': it was switched off",
-                "leave it out, or write it as a step with when");
+            draft.Miss(command.Line, $"the step '{command.Text("description") ?? NameOf(command, Script(command, out _))}': it is disabled",
+                "omit it, or add it as a step with a when condition");
             return;
         }
 
@@ -65,7 +65,7 @@ internal static partial class RundeckSteps
         {
             draft.Steps.Add(RundeckJobReference.Read(other, command.Text("description") ?? title, options, draft));
             if (command["errorhandler"] is { } late)
-                draft.Open(late.Line, "the error handler", "write it as the rollback of a step of the other runbook");
+                draft.Open(late.Line, "the error handler", "add it as the rollback of a step in the other runbook");
             return;
         }
 
@@ -83,7 +83,7 @@ internal static partial class RundeckSteps
         }
 
         foreach (var part in command.Fields.Where(f => !Known.Contains(f.Name)))
-            draft.Miss(part.Line, $"{part.Name} of the step '{name}'", "a step has no such field");
+            draft.Miss(part.Line, $"{part.Name} of the step '{name}'", "steps have no equivalent field");
         Switches(command, name, draft);
         place(step);
         draft.Steps.Add(step);
@@ -95,10 +95,10 @@ internal static partial class RundeckSteps
         [
             (
                 "interpreterArgsQuoted",
-                "script and arguments reach the interpreter as words of their own: write the command as a list where they must be one"
+                "the script and its arguments are passed as separate arguments; to combine them, write the command as a list"
             ),
-            ("autoSecureInput", "a script reads no secret from its input: it has the credential's variable"),
-            ("passSecureInput", "a script reads no secret from its input: it has the credential's variable"),
+            ("autoSecureInput", "secrets are passed in the credential's environment variable, not on standard input"),
+            ("passSecureInput", "secrets are passed in the credential's environment variable, not on standard input"),
         ];
         foreach (var (field, instead) in switches.Where(s => command.IsYes(s.Field)))
             draft.Miss(command[field]!.Line, $"{field} of the step '{name}'", instead);
@@ -106,7 +106,7 @@ internal static partial class RundeckSteps
             draft.Miss(
                 command["fileExtension"]!.Line,
                 $"fileExtension of the step '{name}'",
-                "a script has no file name; its first line names the interpreter"
+                "scripts have no file name; specify the interpreter on the first line"
             );
     }
 
@@ -131,7 +131,7 @@ internal static partial class RundeckSteps
                 var program = interpreter is SourceMap map ? map.Text("value") : (interpreter as SourceText)?.Text;
                 if (Interpreter().Match(program?.Trim() ?? "") is not { Success: true } match)
                 {
-                    problem = new($"the interpreter {program}", "write the command with its interpreter, such as [python3, -c, ...]");
+                    problem = new($"the interpreter {program}", "include the interpreter in the command, such as [python3, -c, ...]");
                     return null;
                 }
 
@@ -146,12 +146,12 @@ internal static partial class RundeckSteps
         {
             _ when command["jobref"] is SourceMap job => new(
                 $"it runs the job {job.Text("uuid")}",
-                "import that job too, and write use: with the id of its runbook"
+                "import that job too, and set use: to its runbook ID"
             ),
-            _ when command.Text("scriptfile") is { } file => new($"the file {file} of the Rundeck server", "write its text as the step's command"),
-            _ when command.Text("scripturl") is not null => new("a script that is downloaded", "write its text as the step's command"),
-            _ when command.Text("type") is { } type => new($"the plugin {type}", "write the command that it runs"),
-            _ => new("it has no command", "write the command"),
+            _ when command.Text("scriptfile") is { } file => new($"the file {file} on the Rundeck server", "copy the script into the step's command"),
+            _ when command.Text("scripturl") is not null => new("a script downloaded from a URL", "copy the script into the step's command"),
+            _ when command.Text("type") is { } type => new($"the plugin {type}", "replace it with an equivalent command"),
+            _ => new("it has no command", "add the command manually"),
         };
         return null;
     }
@@ -159,7 +159,7 @@ internal static partial class RundeckSteps
     private static string? WithArguments(string script, string args, out UnknownReference? problem)
     {
         var isOther = script.StartsWith("#!", StringComparison.Ordinal) && !ShellLine().IsMatch(script);
-        problem = isOther ? new("arguments of a script that is not for a shell", "write the values into the script") : null;
+        problem = isOther ? new("arguments to a non-shell script", "put the values directly in the script") : null;
         if (isOther) return null;
         var line = script.StartsWith("#!", StringComparison.Ordinal) ? script.IndexOf('\n', StringComparison.Ordinal) + 1 : 0;
         return script.Insert(line, $"set -- {args}\n");
@@ -178,7 +178,7 @@ internal static partial class RundeckSteps
             || SetE().IsMatch(script)
         )
         {
-            draft.Open(handler.Line, "the error handler", "write it as the step's rollback, or behind the command with ||");
+            draft.Open(handler.Line, "the error handler", "add it as the step's rollback, or append it to the command with ||");
             return script;
         }
 

@@ -17,7 +17,7 @@ internal static class RundeckXml
             throw new ImportException(
                 ImportException.UnknownFormat,
                 LineOf(root),
-                $"the XML begins with <{root.Name.LocalName}>; a Rundeck job is in a <joblist>"
+                $"the XML root element is <{root.Name.LocalName}>; expected a Rundeck <joblist>"
             );
         IEnumerable<XElement> jobs = root.Name.LocalName == "job" ? [root] : root.Elements().Where(e => e.Name.LocalName == "job");
         return new SourceList(LineOf(root), [.. jobs.Select(Job)]);
@@ -34,7 +34,7 @@ internal static class RundeckXml
         }
         catch (XmlException e)
         {
-            throw new ImportException(ImportException.Malformed, e.LineNumber, $"the XML is broken or has a DTD: {e.Message}");
+            throw new ImportException(ImportException.Malformed, e.LineNumber, $"the XML is invalid or contains a DTD: {e.Message}");
         }
     }
 

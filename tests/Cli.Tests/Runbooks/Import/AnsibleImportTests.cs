@@ -178,7 +178,7 @@ public sealed class AnsibleImportTests
 
         var step = imported.Runbook.Steps[0];
         (step.Wave?.Rollout ?? step.Rollout)?.StopAfter.ToString().ShouldBe(stopAfter);
-        imported.Missing.Any(m => m.Contains("Ansible does the later tasks on the others", StringComparison.Ordinal)).ShouldBe(laterTasksDiffer);
+        imported.Missing.Any(m => m.Contains("continuing on the remaining hosts", StringComparison.Ordinal)).ShouldBe(laterTasksDiffer);
     }
 
     [Fact]

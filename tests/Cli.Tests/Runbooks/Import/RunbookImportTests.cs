@@ -14,7 +14,7 @@ public sealed class RunbookImportTests
 
         cli.Out.ShouldBeEmpty();
         (await File.ReadAllTextAsync(Path.Combine(cli.Folder, "up.yaml"))).ShouldBe("""
-            # Made from the Ansible playbook site.yml.
+            # Imported from the Ansible playbook site.yml.
             runbook_id: rb-up
             title: site
             hosts: group=web
@@ -38,8 +38,9 @@ public sealed class RunbookImportTests
 
         cli.Out.ShouldContain("TO DO: Role common");
         cli.Error.ShouldBe(
-            "site.yml:2: not taken: the role common; instead: import the role's tasks as a playbook, and write its steps here\n"
-            + "site.yml: 1 of these decides what runs: the runbook can be stored when its open_points are settled and deleted.\n");
+            "site.yml:2: not imported: the role common; hint: import the role's tasks and copy the steps here, "
+                + "or run the playbook unchanged with connector: ansible\n"
+            + "site.yml: 1 of these affects what runs. Resolve and delete the runbook's open_points before you save it.\n");
     }
 
     [Fact]
@@ -54,8 +55,8 @@ public sealed class RunbookImportTests
         (await cli.RunAsync("runbook", "apply", "good.yaml", "site.yaml")).ShouldBe(1);
 
         api.Requests.ShouldBeEmpty();
-        cli.Error.ShouldContain("cavra: error: open_point: an import left points to you; nothing was stored\n");
-        cli.Error.ShouldContain("site.yaml:6:5: Still open: strategy: free (site.yml:2): here");
+        cli.Error.ShouldContain("cavra: error: open_point: resolve the open points from the import first; nothing was saved\n");
+        cli.Error.ShouldContain("site.yaml:6:5: Still open: strategy: free (site.yml:2): each step runs on all hosts");
     }
 
     [Theory]
@@ -100,8 +101,8 @@ public sealed class RunbookImportTests
 
         (await cli.RunAsync("runbook", "import", "wrong.xml")).ShouldBe(2);
         (await cli.RunAsync("runbook", "import", "unknown.xml")).ShouldBe(2);
-        cli.Error.ShouldContain("the file is not us-ascii, as its first line says");
-        cli.Error.ShouldContain("the file is not klingon, as its first line says");
+        cli.Error.ShouldContain("the file declares the encoding us-ascii but is not valid");
+        cli.Error.ShouldContain("the file declares the encoding klingon but is not valid");
     }
 
     [Fact]

@@ -215,7 +215,7 @@ public sealed class RundeckImportTests
 
         imported.Missing.ShouldBe(point is null ? [] : ["3: " + point]);
         imported.Open.ShouldBe(imported.Missing);
-        if (point is not null) imported.Text.ShouldContain($"open_points:\n  - \"{point} (sample.yml:3): here ");
+        if (point is not null) imported.Text.ShouldContain($"open_points:\n  - \"{point} (sample.yml:3): steps run sequentially");
     }
 
     [Fact]
@@ -229,7 +229,7 @@ public sealed class RundeckImportTests
 
         imported.Text.ShouldEndWith("""
             steps:
-              - name: One host after the other
+              - name: Rolling update
                 hosts: group=web
                 rollout: {at_once: 2}
                 steps:
@@ -261,7 +261,7 @@ public sealed class RundeckImportTests
             """);
 
         imported.Open.ShouldBe(["2: orchestrator", "3: executionEnabled: false", "4: rankOrder: descending"]);
-        imported.Missing.ShouldContain("9: the step 'Wipe': it was switched off");
+        imported.Missing.ShouldContain("9: the step 'Wipe': it is disabled");
         imported.Runbook.Steps.Length.ShouldBe(1);
     }
 
@@ -359,7 +359,7 @@ public sealed class RundeckImportTests
             """);
 
         imported.Runbook.Inputs[0].Pattern.ShouldNotBeNull();
-        imported.Missing.ShouldHaveSingleItem().ShouldStartWith("2: user with any value");
+        imported.Missing.ShouldHaveSingleItem().ShouldStartWith("2: arbitrary values for user");
     }
 
     [Fact]
@@ -372,7 +372,7 @@ public sealed class RundeckImportTests
               sequence: {commands: [{exec: uptime}, {exec: "awk '/${option.user}/ {print $1}' /etc/passwd"}]}
             """);
 
-        imported.Missing.ShouldHaveSingleItem().ShouldContain("it stands in code of the step 'awk ");
+        imported.Missing.ShouldHaveSingleItem().ShouldContain("arbitrary values for user: the step 'awk ");
     }
 
     [Fact]
@@ -461,5 +461,5 @@ public sealed class RundeckImportTests
           options: [{name: given, value: '{{value}}'}]
           nodefilters: {filter: web-1}
           sequence: {commands: [{exec: 'rm ${option.given}'}]}
-        """).Open.ShouldBe(isOpen ? [$"2: given as several words: {value}"] : []);
+        """).Open.ShouldBe(isOpen ? [$"2: splitting given into multiple arguments: {value}"] : []);
 }

@@ -94,10 +94,11 @@ public sealed class AnsibleTests
             [BecomeMethod.Doas, null, BecomeMethod.Sudo, BecomeMethod.Sudo]);
         file.Warnings.ShouldBe(
         [
-            "Steps act as another account by sudo or doas, not by su; sudo was taken.",
-            "Passwords for sudo are not imported: store them with cavra credential put and name them with --become-credential. Hosts: web-1, web-2.",
-            "Ansible acts as postgres here; write become: postgres at the steps. Hosts: db.",
-            "Ansible acts as root here; write become: root at the steps. Hosts: web-1, web-2.",
+            "The privilege escalation method su is not supported (only sudo and doas are); using sudo.",
+            "Sudo passwords are not imported. Save them with cavra credential put and assign them with --become-credential. "
+                + "Affected hosts: web-1, web-2.",
+            "Ansible runs tasks as postgres; set become: postgres on the steps. Affected hosts: db.",
+            "Ansible runs tasks as root; set become: root on the steps. Affected hosts: web-1, web-2.",
         ]);
     }
 
@@ -109,32 +110,32 @@ public sealed class AnsibleTests
     public void Range_IsExpanded(string pattern, string names) => HostRange.Expand(pattern, 1).ShouldBe(names.Split(' '));
 
     [Theory]
-    [InlineData("a[1:1000000000]", "stands for more than 10000 hosts")]
-    [InlineData("a[1:200]b[1:200]", "stands for more than 10000 hosts")]
-    [InlineData("a[3:1]", "cannot be read")]
-    [InlineData("a[01:100]", "cannot be read")]
-    [InlineData("a[1:2", "cannot be read")]
-    [InlineData("a[1]", "cannot be read")]
-    [InlineData("a[1:9:0]", "cannot be read")]
+    [InlineData("a[1:1000000000]", "expands to more than 10000 hosts")]
+    [InlineData("a[1:200]b[1:200]", "expands to more than 10000 hosts")]
+    [InlineData("a[3:1]", "is invalid. Use a range")]
+    [InlineData("a[01:100]", "is invalid. Use a range")]
+    [InlineData("a[1:2", "is invalid. Use a range")]
+    [InlineData("a[1]", "is invalid. Use a range")]
+    [InlineData("a[1:9:0]", "is invalid. Use a range")]
     public void BadRange_IsSaid(string pattern, string problem) => HostFiles.Read(pattern).Problems.Single().ShouldContain(problem);
 
     [Theory]
-    [InlineData("web-1 ansible_host='{{ ip }}'", "Line 1: ansible_host of web-1 is a template that only Ansible can fill in: {{ ip }}.")]
+    [InlineData("web-1 ansible_host='{{ ip }}'", "Line 1: ansible_host of web-1 is a template that only Ansible can expand: {{ ip }}.")]
     [InlineData("web-1 ansible_host='{{ a }}' a='{{ a }}{{ a }}'", "Line 1: ansible_host of web-1 is a template")]
-    [InlineData("win-1 ansible_connection=winrm\nme ansible_connection=local", "no host that can be imported: all 2 were left out.")]
-    [InlineData("[web\nweb-1", "Line 1: A section must look like [group]")]
-    [InlineData("[web:hosts:x]\nweb-1", "Line 1: A section must look like [group]")]
-    [InlineData("web-1 stray", "Line 1: 'stray' must look like name=value.")]
-    [InlineData("web-1 note=\"open", "Line 1: A quotation mark is not closed.")]
-    [InlineData("web-1 ansible_port=ssh", "Line 1: 'ssh' is not a port: an integer from 1 to 65535.")]
-    [InlineData("web-1 cavra_environment=moon", "Line 1: 'moon' is not an environment: dev, staging or prod.")]
-    [InlineData("::1", "Line 1: '::1' cannot be a host's name")]
+    [InlineData("win-1 ansible_connection=winrm\nme ansible_connection=local", "no hosts that can be imported: all 2 were skipped.")]
+    [InlineData("[web\nweb-1", "Line 1: A section header must be [group]")]
+    [InlineData("[web:hosts:x]\nweb-1", "Line 1: A section header must be [group]")]
+    [InlineData("web-1 stray", "Line 1: 'stray' must have the format name=value.")]
+    [InlineData("web-1 note=\"open", "Line 1: A closing quotation mark is missing.")]
+    [InlineData("web-1 ansible_port=ssh", "Line 1: 'ssh' is not a valid port. Use an integer from 1 to 65535.")]
+    [InlineData("web-1 cavra_environment=moon", "Line 1: 'moon' is not a valid environment (dev, staging or prod).")]
+    [InlineData("::1", "Line 1: '::1' is not a valid host name")]
     [InlineData("[a:children]\nb\n[b:children]\na\n[b]\nx", "contains itself.")]
     [InlineData("all:\n  hosts: [{a: 1}]", "Line 2: The hosts of the group all must be a mapping")]
-    [InlineData("all:\n  host:\n    a:", "Line 2: 'host' is not expected here. A group has hosts, vars and children.")]
+    [InlineData("all:\n  host:\n    a:", "Line 2: Unexpected key 'host'. A group can contain hosts, vars and children.")]
     [InlineData("all:\n\thosts:", "Line 2: The line is indented with a tab.")]
     [InlineData("all:\n  hosts:\n    web-1:\n  vars:\u00A0{site: fra}", "Line 4: Here stands a non-breaking space")]
-    [InlineData("all:\n  hosts:\n    a:\n    a:", "Line 4: 'a' stands here twice.")]
+    [InlineData("all:\n  hosts:\n    a:\n    a:", "Line 4: Duplicate key 'a'.")]
     [InlineData("{\"all\": ", "Line 1: Not valid JSON")]
     public void BadInventory_SaysLineAndReason(string text, string problem)
     {
@@ -150,7 +151,7 @@ public sealed class AnsibleTests
         var levels = "bcdefghij".Select(c => $"{c}: &{c} [{string.Join(',', Enumerable.Repeat("*" + (char)(c - 1), 10))}]\n");
         var bomb = "a: &a [x,x,x,x,x,x,x,x,x,x]\n" + string.Concat(levels);
 
-        HostFiles.Read(bomb, HostFileFormat.Ansible).Problems.Single().ShouldContain("aliases counted as copies");
+        HostFiles.Read(bomb, HostFileFormat.Ansible).Problems.Single().ShouldContain("after aliases are expanded");
     }
 
     [Fact]
@@ -171,7 +172,7 @@ public sealed class AnsibleTests
             """);
 
         HostFiles.Hosts(file).ShouldBe(["bastion ?@-:-", "web-1 ?@-:- via 'bastion'"]);
-        file.Warnings.ShouldContain("Host win-1 was left out: Ansible reaches it by winrm, not by SSH.");
+        file.Warnings.ShouldContain("Host win-1 was skipped: it uses the winrm connection type instead of SSH.");
         file.Warnings.ShouldContain(w => w.Contains("disks, key_file, motd", StringComparison.Ordinal));
     }
 
@@ -222,7 +223,7 @@ public sealed class AnsibleTests
         host.Labels["site"].ShouldBe("fra");
         host.Labels["group"].Split(' ').ShouldContain("service-number-60");
         HostRules.Problems(new() { Name = "web-1", Address = "a", User = "u", Environment = default, Labels = host.Labels }).ShouldBeEmpty();
-        file.Warnings.ShouldHaveSingleItem().ShouldStartWith("Not taken as labels, because a host has at most 64: aaa_");
+        file.Warnings.ShouldHaveSingleItem().ShouldStartWith("Not imported because a host can have at most 64 labels: aaa_");
     }
 
     [Fact]

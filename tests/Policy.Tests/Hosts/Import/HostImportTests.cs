@@ -43,8 +43,8 @@ public sealed class HostImportTests
 
         Plan(inventory, File, Options with { Source = "other" }).Problems.ShouldBe(
         [
-            "Line 2: Host web-1 belongs to the source cmdb. Allow the import to adopt it, or take it out of the file.",
-            "Line 3: Host web-2 was added by hand. Allow the import to adopt it, or take it out of the file.",
+            "Line 2: Host web-1 belongs to the source cmdb. Allow the import to adopt it (--adopt), or remove it from the file.",
+            "Line 3: Host web-2 was added manually. Allow the import to adopt it (--adopt), or remove it from the file.",
         ]);
         Plan(inventory, File, Options with { Source = "other", Adopt = true }).Changed.Length.ShouldBe(2);
     }
@@ -56,7 +56,7 @@ public sealed class HostImportTests
 
         const string One = "name,address\nweb-1,a";
 
-        Plan(inventory, One).Problems.ShouldBe(["29 of the 30 hosts of cmdb are not in the file. If that is right, allow missing hosts."]);
+        Plan(inventory, One).Problems.ShouldBe(["29 of the 30 hosts from cmdb are not in the file. If this is intended, allow missing hosts (--allow-missing)."]);
         Plan(inventory, One, Options with { AllowMissing = true }).Missing.Length.ShouldBe(29);
     }
 
@@ -81,8 +81,8 @@ public sealed class HostImportTests
     [Fact]
     public void NoEnvironmentOrUser_IsSaid() => Plan([], "name\nweb-1", new("cmdb")).Problems.ShouldBe(
     [
-        "Line 2: Host web-1 has no environment, and none was given for the import.",
-        "Line 2: Host web-1 has no user, and none was given for the import.",
+        "Line 2: Host web-1 has no environment, and the import has no default environment.",
+        "Line 2: Host web-1 has no user, and the import has no default user.",
     ]);
 
     private static HostImportPlan Plan(Dictionary<string, InventoryHost> inventory, string csv, HostImportOptions? options = null) =>

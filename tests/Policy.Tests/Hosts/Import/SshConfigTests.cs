@@ -33,7 +33,7 @@ public sealed class SshConfigTests
             "bastion deploy@-:22 via ''", "db-1 postgres@192.0.2.5:- via 'gate.example.com'", "gate.example.com ops@-:2200 via ''",
             "web-1 deploy@web-1.example.com:2222 via 'bastion'", "web-2 deploy@web-2.example.com:2222 via 'bastion'",
         ]);
-        file.Warnings.ShouldBe(["Match blocks were not read."]);
+        file.Warnings.ShouldBe(["Match blocks were skipped."]);
     }
 
     /// <summary>As hosts of their own, a selector would mean one machine several times.</summary>
@@ -56,7 +56,7 @@ public sealed class SshConfigTests
         [
             "app ?@-:- via 'web-1'", "root-web-1 root@10.0.0.11:- via ''", "web-1 ?@10.0.0.11:- via '' alias=front w1 web-1.example.com",
         ]);
-        file.Warnings.Single().ShouldStartWith("The same address has several names: web-1, root-web-1. A selector that means them all");
+        file.Warnings.Single().ShouldStartWith("Multiple hosts share one address: web-1, root-web-1. A step that selects all of them");
     }
 
     /// <summary>A jump host has the address, port and account that ssh finds for it in the same file.</summary>
@@ -98,8 +98,8 @@ public sealed class SshConfigTests
         """).ShouldBe(["bastion ?@-:- via ''", "web-1 ?@-:- via 'bastion'"]);
 
     [Theory]
-    [InlineData("ProxyCommand nc -X 5 -x proxy:1080 %h %p", "The ProxyCommand of web-1 was not read; set its jump host by hand.")]
-    [InlineData("ProxyJump a:b:c:d:port@", "The ProxyJump of web-1 was not read; set its jump host by hand.")]
+    [InlineData("ProxyCommand nc -X 5 -x proxy:1080 %h %p", "The ProxyCommand of web-1 was not imported; set its jump host manually.")]
+    [InlineData("ProxyJump a:b:c:d:port@", "The ProxyJump of web-1 was not imported; set its jump host manually.")]
     public void WayThatNobodyCanRead_IsSaid(string option, string warning)
     {
         var file = HostFiles.Read($"Host web-1\n  {option}\n");

@@ -66,21 +66,22 @@ public sealed class TableAndListTests
     [Theory]
     [InlineData(
         "Servers of 2026,,\n\nname,address,user\nweb-1,a,b",
-        "Line 1: The column names must be in the first line; here they are in line 3. Delete the lines before it.")]
+        "Line 1: The column names must be on the first line, but are on line 3. Delete the lines above them.")]
     [InlineData(
         "a,b\n1,2",
-        "Line 1: The first line must hold the column names: name, and any of address, port, user, environment, labels. It holds: a, b")]
-    [InlineData("name,port\nweb-1,22,x", "Line 2: The row has 3 fields, and there are 2 columns.")]
-    [InlineData("name,port\nweb-1,22.5", "Line 2: '22.5' is not a port: an integer from 1 to 65535.")]
-    [InlineData("name,role,Role\nweb-1,a,b", "Line 1: Two columns are called 'role'.")]
+        "Line 1: The first line must contain the column names: name, and optionally address, port, user, environment and labels. Found: a, b")]
+    [InlineData("name,port\nweb-1,22,x", "Line 2: The row has 3 fields, but the header has 2 columns.")]
+    [InlineData("name,port\nweb-1,22.5", "Line 2: '22.5' is not a valid port. Use an integer from 1 to 65535.")]
+    [InlineData("name,role,Role\nweb-1,a,b", "Line 1: Two columns are named 'role'.")]
     [InlineData("name,port\n,22", "Line 2: The host has no name.")]
-    [InlineData("name,port\nweb-1,22\nweb-1,23", "Line 3: Host web-1 is listed twice, first in line 2.")]
-    [InlineData("name,role\nweb-1,\"open\nweb-2,x", "Line 2: The table is damaged here; often a quotation mark is not closed or not doubled.")]
+    [InlineData("name,port\nweb-1,22\nweb-1,23", "Line 3: Host web-1 is listed twice, first on line 2.")]
+    [InlineData("name,role\nweb-1,\"open\nweb-2,x", "Line 2: Invalid CSV. Check for an unclosed or unescaped quotation mark.")]
     [InlineData("name,env\nweb-1,qa\nweb-2,qa",
-        "Line 2: 'qa' is not an environment: dev, staging or prod. Say what it means: --environment-map qa=staging (API: environment_map).")]
-    [InlineData("name,Site (new),site-new\nweb-1,a,b", "Line 1: Two columns would be the label 'site_new'.")]
+        "Line 2: 'qa' is not a valid environment (dev, staging or prod). "
+            + "Map it to an environment, for example with --environment-map qa=staging (API: environment_map).")]
+    [InlineData("name,Site (new),site-new\nweb-1,a,b", "Line 1: Two columns map to the same label, 'site_new'.")]
     [InlineData("name,host_key\nweb-1,ssh-ed25519 AAAA", "Line 2: Host key 'ssh-ed25519 AAAA' is damaged: the key inside has another type.")]
-    [InlineData("name,port", "The file lists no host.")]
+    [InlineData("name,port", "The file lists no hosts.")]
     [InlineData("", "The file is empty.")]
     public void BadTable_SaysLineAndReason(string text, string problem) => HostFiles.Read(text, HostFileFormat.Csv).Problems.ShouldBe([problem]);
 
@@ -101,9 +102,9 @@ public sealed class TableAndListTests
     public void List_InEachForm_GivesTheHost(string text) => HostFiles.Hosts(text).ShouldBe(["web-1 deploy@192.0.2.1:2222 role=web"]);
 
     [Theory]
-    [InlineData("[1]", "Entry 1 is not an object with the fields of a host.")]
+    [InlineData("[1]", "Entry 1 must be an object with host fields.")]
     [InlineData("""[{"address": "x"}]""", "Entry 1 has no 'name'.")]
-    [InlineData("[]", "The file lists no host.")]
+    [InlineData("[]", "The file lists no hosts.")]
     [InlineData("""[{"name": "a", "name": "b"}]""", "Not valid JSON")]
     public void BadList_SaysWhy(string text, string problem) => HostFiles.Read(text, HostFileFormat.Json).Problems.Single().ShouldContain(problem);
 
@@ -145,6 +146,6 @@ public sealed class TableAndListTests
         var file = HostFiles.Read("name,Private IP,Public IP,other\nweb-1,10.0.0.1,192.0.2.1,x", HostFileFormat.Csv);
 
         HostFiles.Hosts(file).ShouldBe(["web-1 ?@10.0.0.1:- other=x public_ip=192.0.2.1"]);
-        file.Warnings.ShouldBe(["The address of a host is its 'Private IP'; 'public_ip' became a label."]);
+        file.Warnings.ShouldBe(["Using 'Private IP' as the host address; 'public_ip' was imported as a label."]);
     }
 }

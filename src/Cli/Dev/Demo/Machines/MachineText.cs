@@ -6,7 +6,7 @@ internal static class MachineText
     internal static string Read(string name)
     {
         using var stream = typeof(MachineText).Assembly.GetManifestResourceStream("machines/" + name)
-            ?? throw new InvalidOperationException($"{name} is not part of this program");
+            ?? throw new InvalidOperationException($"the embedded resource {name} is missing");
         using var reader = new StreamReader(stream);
         return reader.ReadToEnd();
     }

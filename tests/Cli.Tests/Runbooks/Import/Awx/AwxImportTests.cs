@@ -12,16 +12,16 @@ public sealed class AwxImportTests
 
         (await cli.RunAsync("runbook", "import", "awx.json", "--out", "shop")).ShouldBe(3);
 
-        cli.Out.ShouldStartWith("3 files written to shop. In this folder, next:\n  git clone ");
-        cli.Error.ShouldContain("awx.json:117: not taken: rb-deploy-shop: the secret db_pass; instead: store it: printf 'db_pass: |-\\n  %s\\n'");
+        cli.Out.ShouldStartWith("3 files written to shop. Next, run these commands in that directory:\n  git clone ");
+        cli.Error.ShouldContain("awx.json:117: not imported: rb-deploy-shop: the secret db_pass; hint: save it with: printf 'db_pass: |-\\n  %s\\n'");
         (await cli.RunAsync("runbook", "validate", "shop/rb-deploy-shop.yaml")).ShouldBe(0, cli.Out);
         (await cli.RunAsync("runbook", "import", "awx.json", "--out", "shop")).ShouldBe(2);
         cli.Error.ShouldContain("rb-deploy-shop.yaml: it exists");
     }
 
     [Theory]
-    [InlineData("say --out FOLDER")]
-    [InlineData("--id is for one runbook", "--id", "rb-x", "--out", "x")]
+    [InlineData("Specify a directory with --out FOLDER")]
+    [InlineData("--id cannot be used with an AWX export", "--id", "rb-x", "--out", "x")]
     public async Task Import_ExportWithoutAFolder_IsRefused(string message, params string[] options)
     {
         using var cli = new CliRun();
@@ -37,7 +37,7 @@ public sealed class AwxImportTests
     [InlineData("{\"inventory\": [], \"job_templates\": []}", "import_empty: x.json: the export has no job templates")]
     [InlineData("{\"inventory\": []}", "import_empty")]
     [InlineData("inventory: []\nprojects: []\n", "import_empty")]
-    [InlineData("{\"job_templates\": [\n{\"name\": \"T\", \"password\": nunter2}]}", "import_malformed: x.json:2: the JSON is broken here")]
+    [InlineData("{\"job_templates\": [\n{\"name\": \"T\", \"password\": nunter2}]}", "import_malformed: x.json:2: the JSON is invalid")]
     [InlineData("{\"job_templates\": [", "import_malformed")]
     [InlineData("job_templates:\n- {name: T, password: \"hunter2\n", "import_malformed")]
     [InlineData("{\"count\": 1, \"results\": []}", "import_format_unknown")]

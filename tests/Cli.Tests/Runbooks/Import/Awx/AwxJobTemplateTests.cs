@@ -46,9 +46,9 @@ public sealed class AwxJobTemplateTests
             .ShouldBe([("web-1", "192.0.2.11", 2222, "deploy"), ("web-2", "192.0.2.12", null, "deploy")]);
         hosts.Hosts[0].Labels.Select(l => $"{l.Key}={l.Value}").ShouldBe(["group=inventory_production web", "role=web", "site=fra"]);
         var missing = string.Join('\n', made.Missing.Select(m => m.What));
-        missing.ShouldContain("the host db-1 of Production: it is switched off");
-        missing.ShouldContain("secrets among the variables of Production: ansible_password, vault_token");
-        missing.ShouldContain("variables of Production that are no plain text: ports, use_tls");
+        missing.ShouldContain("the host db-1 of Production: it is disabled");
+        missing.ShouldContain("secrets in the variables of Production: ansible_password, vault_token");
+        missing.ShouldContain("variables of Production that are not plain text: ports, use_tls");
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public sealed class AwxJobTemplateTests
     }
 
     [Theory]
-    [InlineData("Smart", "the inventory Smart, whose hosts a filter finds")]
+    [InlineData("Smart", "the inventory Smart, which selects hosts with a filter")]
     [InlineData("Local", "the inventory Local: the playbook runs on AWX itself")]
     public void Inventory_WhoseHostsAreNotHere_IsAnOpenPoint(string name, string open)
     {
@@ -162,10 +162,10 @@ public sealed class AwxJobTemplateTests
     }
 
     [Theory]
-    [InlineData("mode: 0644", "the variable mode: its value has several readings, as 0644 or a date")]
-    [InlineData("day: 2026-01-02", "the variable day: its value has several readings, as 0644 or a date")]
-    [InlineData("url: 'http://{{ host }}/'", "the variable url: Ansible fills it in")]
-    [InlineData("a: [", "extra_vars: they cannot be read")]
+    [InlineData("mode: 0644", "the variable mode, whose type is ambiguous (such as 0644 or a date)")]
+    [InlineData("day: 2026-01-02", "the variable day, whose type is ambiguous (such as 0644 or a date)")]
+    [InlineData("url: 'http://{{ host }}/'", "the variable url, which is an Ansible template")]
+    [InlineData("a: [", "extra_vars that cannot be parsed")]
     public void Variable_ThatACommandCannotSay_IsAnOpenPoint(string variable, string open)
     {
         var imported = AwxSample.Template($"\"extra_vars\": \"{variable}\"");
@@ -190,7 +190,7 @@ public sealed class AwxJobTemplateTests
 
         var made = AwxSample.Import(shop);
 
-        made.Missing.Single(m => m.IsOpen).What.ShouldBe("rb-deploy-shop: the account that the credential Deploy key becomes");
+        made.Missing.Single(m => m.IsOpen).What.ShouldBe("rb-deploy-shop: the become user of the credential Deploy key");
         made.Files.ShouldAllBe(f => !f.Text.Contains("postgres"));
     }
 

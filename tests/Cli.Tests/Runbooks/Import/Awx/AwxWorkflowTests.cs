@@ -53,7 +53,7 @@ public sealed class AwxWorkflowTests
             var made = AwxSample.Import(AwxSample.Export("", "", Workflow(first, Node("b", Template), Node("c", Template))));
 
             made.Files.ShouldNotContain(f => f.Name == "rb-w.yaml");
-            made.Missing.Single().What.ShouldBe("the workflow W: its nodes branch, or there are none");
+            made.Missing.Single().What.ShouldBe("the workflow W: it has branches or no nodes");
         }
     }
 

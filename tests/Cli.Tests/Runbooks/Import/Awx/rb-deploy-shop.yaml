@@ -1,4 +1,4 @@
-# Made from the AWX job template Deploy shop in awx.json. Its playbooks: git clone --recurse-submodules https://git.example.org/ops/shop.git shop-playbooks && git -C shop-playbooks checkout main
+# Imported from the AWX job template Deploy shop in awx.json. To get its playbooks: git clone --recurse-submodules https://git.example.org/ops/shop.git shop-playbooks && git -C shop-playbooks checkout main
 runbook_id: rb-deploy-shop
 title: Deploy shop
 description: Brings a release to the web servers.
