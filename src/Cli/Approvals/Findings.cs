@@ -22,7 +22,8 @@ internal static class Findings
         {
             var code = step.Number("exit_code") is { } exit ? $", exit code {exit}" : "";
             var more = step.IsTrue("has_more") ? ", last lines of output" : "";
-            printer.Line($"  step {step.Text("step_number")}, {step.Text("name")}: {StateNames.FormatStep(step.Text("state"))}{code}, {Ago(step, now)}{more}");
+            printer.Line($"  step {step.Text("step_number")}, {step.Text("name")}: "
+                + $"{StateNames.FormatStep(step.Text("state"))}{code}, {Ago(step, now)}{more}");
             PrintOutput(printer, step);
         }
     }

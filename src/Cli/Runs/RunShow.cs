@@ -147,7 +147,8 @@ internal static class RunShow
         var steps = approval.Steps();
         var votes = string.Join("; ", approval.Items("votes").Select(v => Vote(approval.Text("quorum"), v)));
         printer.Line(
-            $"approval {approval.Text("approval_id")} of step {steps}: {approval.Text("state")}, requires {approval.Text("quorum")}{(votes.Length > 0 ? "; " + votes : "")}"
+            $"approval {approval.Text("approval_id")} of step {steps}: {approval.Text("state")}, "
+                + $"requires {approval.Text("quorum")}{(votes.Length > 0 ? "; " + votes : "")}"
         );
         if (approval.Text("state") is "pending" or "notified")
             printer.Line(

@@ -34,7 +34,11 @@ internal static class WorkerCommands
 
     private static Command List(CliContext context)
     {
-        var state = new Option<string?>("--state") { Description = "Filter by state: idle, assigned, executing (busy), errored, offline or draining", HelpName = "STATE" };
+        var state = new Option<string?>("--state")
+        {
+            Description = "Filter by state: idle, assigned, executing (busy), errored, offline or draining",
+            HelpName = "STATE",
+        };
         var environment = new Option<string?>("--environment") { Description = "Filter by environment: dev, staging or prod", HelpName = "ENV" };
         var command = new Command("list", "List workers") { state, environment };
         return command.Acting(context, "viewer", async call =>

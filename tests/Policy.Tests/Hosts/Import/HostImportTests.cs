@@ -56,7 +56,8 @@ public sealed class HostImportTests
 
         const string One = "name,address\nweb-1,a";
 
-        Plan(inventory, One).Problems.ShouldBe(["29 of the 30 hosts from cmdb are not in the file. If this is intended, allow missing hosts (--allow-missing)."]);
+        Plan(inventory, One).Problems.ShouldBe(
+            ["29 of the 30 hosts from cmdb are not in the file. If this is intended, allow missing hosts (--allow-missing)."]);
         Plan(inventory, One, Options with { AllowMissing = true }).Missing.Length.ShouldBe(29);
     }
 
