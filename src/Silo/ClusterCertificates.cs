@@ -27,7 +27,7 @@ internal sealed class ClusterCertificates
         {
             return new ClusterCertificates(new CertificateFiles(
                 "cluster", files.Certificate, files.Key, files.Authority, TimeProvider.System, loaded =>
-                loaded.Signed(loaded.Own, usage: null) ? null : $"{files.Certificate} is not signed by the CA in {files.Authority}, or has ended"));
+                loaded.Signed(loaded.Own, usage: null) ? null : $"{files.Certificate} has expired or is not signed by the CA in {files.Authority}"));
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {

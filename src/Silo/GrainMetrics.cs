@@ -22,7 +22,7 @@ internal sealed class GrainMetrics : IOutgoingGrainCallFilter, IDisposable
     public GrainMetrics(Meter meter)
     {
         _lag = meter.CreateHistogram(
-            "reminder_lag_seconds", "s", "How long after their time reminders fire",
+            "reminder_lag_seconds", "s", "Delay between a reminder's due time and when it fires",
             advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.1, 0.5, 1, 5, 15, 60, 300, 3600] });
         _orleans.InstrumentPublished = static (instrument, listener) =>
         {
@@ -32,9 +32,10 @@ internal sealed class GrainMetrics : IOutgoingGrainCallFilter, IDisposable
         _orleans.SetMeasurementEventCallback<long>((_, value, _, _) => Interlocked.Add(ref _activations, value));
         _orleans.SetMeasurementEventCallback<double>((_, value, _, _) => _lag.Record(Math.Max(0, value)));
         _orleans.Start();
-        meter.CreateObservableGauge("grain_activations", ReadActivations, description: "Grains in memory");
-        meter.CreateObservableGauge("grain_calls_waiting", () => _waiting.Sum(), description: "Calls to grains that this host waits for");
-        meter.CreateObservableGauge("grain_mailbox_depth", () => _waiting.Max(), description: "Those of them that go to the busiest grain");
+        meter.CreateObservableGauge("grain_activations", ReadActivations, description: "Number of grain activations in memory");
+        meter.CreateObservableGauge("grain_calls_waiting", () => _waiting.Sum(), description: "Number of pending grain calls from this server");
+        meter.CreateObservableGauge(
+            "grain_mailbox_depth", () => _waiting.Max(), description: "Number of pending calls from this server to the busiest grain");
     }
 
     public async Task Invoke(IOutgoingGrainCallContext context)

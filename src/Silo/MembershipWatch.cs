@@ -43,7 +43,8 @@ internal sealed partial class MembershipWatch(
 
         end.OnFatalException(
             this,
-            $"{SettingTable.ClusterMembership.Variable}: the store does not name this silo any more, so its data was lost. The silo ends and joins anew when it is started again. Let the store keep its data (Redis: appendonly yes).",
+            $"{SettingTable.ClusterMembership.Variable}: this silo is no longer listed in the membership store, so the store has lost its "
+                + "data. The silo is shutting down and will rejoin when restarted. Enable persistence on the store (Redis: appendonly yes).",
             exception: null
         );
     }
@@ -64,10 +65,11 @@ internal sealed partial class MembershipWatch(
     [LoggerMessage(
         2503,
         LogLevel.Warning,
-        "the store of the membership (CAVRA_CLUSTER__MEMBERSHIP) does not answer: sessions go on, but no silo can join and none is declared dead until it is back"
+        "The membership store (CAVRA_CLUSTER__MEMBERSHIP) is not responding. Runs continue, but silos cannot "
+            + "join or be declared dead until it recovers"
     )]
     private partial void LogAway(Exception error);
 
-    [LoggerMessage(2504, LogLevel.Information, "the store of the membership answers again")]
+    [LoggerMessage(2504, LogLevel.Information, "The membership store has recovered")]
     private partial void LogBack();
 }

@@ -25,7 +25,7 @@ internal static class RedisMembership
         try
         {
             var parsed = ConfigurationOptions.Parse(connection);
-            if (parsed.EndPoints.Count == 0) throw Wrong("names no host");
+            if (parsed.EndPoints.Count == 0) throw Wrong("does not specify a host");
             parsed.ClientName = "cavra-membership";
             // A Redis that is away for a while is waited for by the silo's own retries, not by commands that queue up.
             parsed.ConnectTimeout = parsed.SyncTimeout = parsed.AsyncTimeout = PatienceMs;
@@ -35,7 +35,7 @@ internal static class RedisMembership
         catch (ArgumentException)
         {
             // Redis' own message repeats the string, and with it the password.
-            throw Wrong("cannot be read");
+            throw Wrong("cannot be parsed");
         }
     }
 
@@ -51,7 +51,7 @@ internal static class RedisMembership
                 ", ",
                 options.ConfigurationOptions!.EndPoints.Select(e => e.ToString()!.Replace("Unspecified/", "", StringComparison.Ordinal))
             );
-            throw Wrong($"names {hosts}, which does not answer as a Redis (or refuses user or password). Start it, or set the address right");
+            throw Wrong($"refers to {hosts}, but Redis is not responding there or rejected the credentials. Start Redis or correct the setting");
         }
     }
 

@@ -23,6 +23,6 @@ internal sealed partial class SiloConnectionRetryFilter(TimeProvider time, ILogg
         return true;
     }
 
-    [LoggerMessage(2505, LogLevel.Warning, "no silo is found yet, looked for during {Seconds} s: {Problem}")]
+    [LoggerMessage(2505, LogLevel.Warning, "No silo found after {Seconds} s; still trying: {Problem}")]
     private partial void LogWaits(string problem, double seconds);
 }

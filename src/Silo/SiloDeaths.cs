@@ -57,9 +57,9 @@ internal sealed partial class SiloDeaths(
         }
     }
 
-    [LoggerMessage(2506, LogLevel.Information, "a silo is gone; {Sessions} live sessions were told to look after themselves")]
+    [LoggerMessage(2506, LogLevel.Information, "A silo left the cluster; reactivated {Sessions} active runs")]
     private partial void LogWoken(int sessions);
 
-    [LoggerMessage(2507, LogLevel.Warning, "a silo is gone; what it held could not be woken (try {Try})")]
+    [LoggerMessage(2507, LogLevel.Warning, "A silo left the cluster, and its runs could not be reactivated (attempt {Try})")]
     private partial void LogNotSwept(Exception error, int @try);
 }

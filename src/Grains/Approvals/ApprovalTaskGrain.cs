@@ -102,7 +102,7 @@ internal sealed partial class ApprovalTaskGrain(IApprovalStore store, IAuditLog 
         // What the row says now is not known here: the next activation reads it.
         LogSaveFailed(_id, outcome);
         DeactivateOnIdle();
-        return Refusal.Of(Unavailable, "The approval could not be stored. Try again.");
+        return Refusal.Of(Unavailable, "Could not save the approval. Try again.");
     }
 
     private async Task<bool> Reload()
@@ -210,12 +210,12 @@ internal sealed partial class ApprovalTaskGrain(IApprovalStore store, IAuditLog 
         }
     }
 
-    [LoggerMessage(2201, LogLevel.Warning, "approval {ApprovalId}: storing it ended as {Outcome}")]
+    [LoggerMessage(2201, LogLevel.Warning, "Approval {ApprovalId}: save failed with outcome {Outcome}")]
     private partial void LogSaveFailed(ApprovalId approvalId, AppendOutcome outcome);
 
-    [LoggerMessage(2202, LogLevel.Warning, "approval {ApprovalId}: its reminder was not changed")]
+    [LoggerMessage(2202, LogLevel.Warning, "Approval {ApprovalId}: could not update its reminder")]
     private partial void LogReminderFailed(Exception error, ApprovalId approvalId);
 
-    [LoggerMessage(2203, LogLevel.Debug, "approval {ApprovalId}: its session could not be told")]
+    [LoggerMessage(2203, LogLevel.Debug, "Approval {ApprovalId}: could not notify its run")]
     private partial void LogNudgeFailed(Exception error, ApprovalId approvalId);
 }

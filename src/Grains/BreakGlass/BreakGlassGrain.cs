@@ -123,7 +123,7 @@ internal sealed partial class BreakGlassGrain(IBreakGlassStore store, IAuditLog 
             // What the row says now is not known here: the next activation reads it.
             LogNotSaved(id, outcome);
             DeactivateOnIdle();
-            return new(null, Refusal.Of("unavailable", "It could not be stored. Try again."));
+            return new(null, Refusal.Of("unavailable", "Could not save the break-glass request. Try again."));
         }
 
         Keep(after, version);
@@ -165,9 +165,9 @@ internal sealed partial class BreakGlassGrain(IBreakGlassStore store, IAuditLog 
         return new DateTimeOffset(now.UtcTicks - (now.UtcTicks % TimeSpan.TicksPerMillisecond), TimeSpan.Zero);
     }
 
-    [LoggerMessage(2241, LogLevel.Warning, "break-glass {Id}: storing it ended as {Outcome}")]
+    [LoggerMessage(2241, LogLevel.Warning, "Break-glass request {Id}: save failed with outcome {Outcome}")]
     private partial void LogNotSaved(string id, AppendOutcome outcome);
 
-    [LoggerMessage(2242, LogLevel.Warning, "break-glass of {TenantId}: its reminder was not changed")]
+    [LoggerMessage(2242, LogLevel.Warning, "Tenant {TenantId}: could not update the break-glass reminder")]
     private partial void LogReminderFailed(Exception error, string tenantId);
 }

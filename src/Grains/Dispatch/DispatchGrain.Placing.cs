@@ -172,12 +172,12 @@ internal sealed partial class DispatchGrain
         }
     }
 
-    [LoggerMessage(2121, LogLevel.Warning, "worker {WorkerId} could not be asked for a place")]
+    [LoggerMessage(2121, LogLevel.Warning, "Could not reserve a slot on worker {WorkerId}")]
     private partial void LogWorkerNotAsked(Exception error, Cavra.Actors.Identity.WorkerId workerId);
 
-    [LoggerMessage(2122, LogLevel.Warning, "dispatcher {Key}: the worker directory did not answer; what is known of workers is kept")]
+    [LoggerMessage(2122, LogLevel.Warning, "Dispatcher {Key}: the worker directory did not respond; using the cached worker list")]
     private partial void LogListFailed(Exception error, string key);
 
-    [LoggerMessage(2123, LogLevel.Debug, "dispatcher {Key}: telling another grain failed")]
+    [LoggerMessage(2123, LogLevel.Debug, "Dispatcher {Key}: could not notify another grain")]
     private partial void LogTellFailed(Exception error, string key);
 }

@@ -18,18 +18,18 @@ internal sealed class DispatchMetrics
         meter.CreateObservableGauge(
             "dispatch_queue_depth",
             () => ByEnvironment(g => g.Sum(s => s.Waiting)),
-            description: "Sessions that wait for a worker"
+            description: "Number of runs waiting for a worker"
         );
         meter.CreateObservableGauge(
             "dispatch_queue_age_seconds",
             () => ByEnvironment(g => g.Max(s => s.Oldest is { } since ? (_time.GetUtcNow() - since).TotalSeconds : 0)),
             "s",
-            "Wait of the oldest of them"
+            "Age of the oldest run waiting for a worker"
         );
         meter.CreateObservableGauge(
             "dispatch_unmatched_sessions",
             Unmatched,
-            description: "Waiting sessions by the rule that the nearest worker does not meet"
+            description: "Number of queued runs, by the requirement that the closest matching worker does not meet"
         );
     }
 

@@ -35,10 +35,10 @@ internal sealed partial class HookReceiverGrain
         var dropped = 0;
         while (await store.Work(HookId, DateTimeOffset.MinValue, WaitingAlert.MaxWaiting) is { Waiting.IsEmpty: false } work)
         {
-            var detail = $"{actor.Subject} dropped it before its turn came";
+            var detail = $"{actor.Subject} removed the alert from the queue";
             var ended = work.Waiting.Select(w => new EndedWait(w, GivenUp(w, WaitEnd.Dropped, detail))).ToList();
             var (now, name) = (time.GetUtcNow(), work.Hook.Name);
-            var audit = new AuditEntry(now, actor.Subject, actor.Tenant, "hook.drop", name, "ok", actor.Ip, traceId, $"{ended.Count} waiting alerts");
+            var audit = new AuditEntry(now, actor.Subject, actor.Tenant, "hook.drop", name, "ok", actor.Ip, traceId, $"{ended.Count} queued alerts");
             await store.Keep(HookId, new() { EndedWaits = ended }, now, audit);
             Count(HookCaller.Received(work.Hook, actor.Ip, [], ""), ended);
             dropped += ended.Count;
@@ -53,8 +53,9 @@ internal sealed partial class HookReceiverGrain
         var (alert, known) = (waiting.Alert, runs.Of(waiting.Alert));
         var record = DeliveryRecord.Of(alert, known?.SessionId);
         if (known is not null) return record with { Outcome = known.IsLive ? AlertOutcome.Joined : AlertOutcome.AlreadyRan };
-        if (now >= waiting.WaitsUntil) return GivenUp(waiting, WaitEnd.TooLong, "its turn did not come within a day");
-        if (!waiting.IsRuleCurrent) return GivenUp(waiting, WaitEnd.RuleChanged, $"rule {alert.Rule} was changed or removed before its turn came");
+        if (now >= waiting.WaitsUntil) return GivenUp(waiting, WaitEnd.TooLong, "the alert expired after one day in the queue");
+        if (!waiting.IsRuleCurrent)
+            return GivenUp(waiting, WaitEnd.RuleChanged, $"rule {alert.Rule} was changed or removed while the alert was queued");
         if (runs.Limit is not null || _attempts.Limit(received.StartsPerMinute, now) is not null) return null;
         var started = await Start(received, alert, runs, record, now);
         return MayPass(started) ? null : started;
@@ -62,7 +63,8 @@ internal sealed partial class HookReceiverGrain
 
     private async Task EndSilent(ReceivedAlerts received, HookRun run, AlertRuns runs, DateTimeOffset now)
     {
-        var reason = $"its alert was not repeated for {HookTimes.LongestSilence.TotalHours} hours: it was silenced, or its end was lost";
+        var reason =
+            $"the alert has not been resent for {HookTimes.LongestSilence.TotalHours} hours: it was silenced, or its resolution was not delivered";
         if (await Cancel(received, run.SessionId, reason)) runs.Resolve(run, now);
         // A run that executes is looked at again after the same time.
         else runs.Hear(run, now);

@@ -59,7 +59,7 @@ internal sealed partial class HookReceiverGrain(
 
         if (alert.Status == AlertStatus.Updated) return record with { Outcome = AlertOutcome.Noted };
         if (known is not null) return record with { Outcome = AlertOutcome.AlreadyRan };
-        if (queue.IsOver(alert)) return record with { Outcome = AlertOutcome.Resolved, Detail = "its end was delivered before" };
+        if (queue.IsOver(alert)) return record with { Outcome = AlertOutcome.Resolved, Detail = "the alert was already reported as resolved" };
         if (alert.Run is null) return record with { Outcome = alert.Problem ?? AlertOutcome.NoRule, Detail = alert.Detail };
         if (queue.WaitsUntil(alert, now) is { } until) return record with { Outcome = AlertOutcome.HeldBack, WaitsUntil = until };
         if ((queue.Limit ?? runs.Limit ?? _attempts.Limit(received.StartsPerMinute, now)) is { } limit)
@@ -72,7 +72,7 @@ internal sealed partial class HookReceiverGrain(
     private async Task<DeliveredAlert> End(
         ReceivedAlerts received, RoutedAlert alert, DeliveredAlert record, AlertRuns runs, AlertQueue queue, DateTimeOffset now)
     {
-        var ended = record with { Outcome = AlertOutcome.Resolved, Detail = "it ended before its turn came, and nothing was started" };
+        var ended = record with { Outcome = AlertOutcome.Resolved, Detail = "the alert was resolved while queued, so no run was started" };
         if (queue.Remove(alert, ended)) record = ended;
         if (runs.Of(alert) is not { } run)
         {
@@ -81,7 +81,7 @@ internal sealed partial class HookReceiverGrain(
         }
 
         runs.Resolve(run, now);
-        var isCancelled = run.IsLive && alert.OnResolved == OnResolved.Cancel && await Cancel(received, run.SessionId, "its alert is resolved");
+        var isCancelled = run.IsLive && alert.OnResolved == OnResolved.Cancel && await Cancel(received, run.SessionId, "the alert was resolved");
         return record with { Outcome = isCancelled ? AlertOutcome.Cancelled : AlertOutcome.Resolved };
     }
 
@@ -89,7 +89,7 @@ internal sealed partial class HookReceiverGrain(
     {
         if (queue.IsFull)
         {
-            var full = $"{reason}, and {WaitingAlert.MaxWaiting} alerts wait already, which is the most";
+            var full = $"{reason}, and the queue is full ({WaitingAlert.MaxWaiting} alerts)";
             return record with { Outcome = AlertOutcome.Refused, Code = WaitEnd.Full, Detail = full };
         }
 

@@ -17,7 +17,7 @@ internal static class WaitEnd
 internal sealed class WaitMetrics(Meter meter)
 {
     private readonly Counter<long> _ended =
-        meter.CreateCounter<long>("hook_waits_total", description: "Held-back alerts by what became of them");
+        meter.CreateCounter<long>("hook_waits_total", description: "Number of queued alerts, by outcome");
 
     /// <summary>Counts one once it is stored.</summary>
     public void Count(string hook, DeliveredAlert ended) =>

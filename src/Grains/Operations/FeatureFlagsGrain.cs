@@ -30,12 +30,12 @@ internal sealed class FeatureFlagsGrain(IFeatureFlagStore store, FeatureFlagDefa
         if (!defaults.Values.ContainsKey(name))
             return new FeatureFlagReply(
                 null,
-                Refusal.Of("not_found", $"There is no feature flag {name}. There are: {string.Join(", ", defaults.Values.Keys)}.")
+                Refusal.Of("not_found", $"Unknown feature flag {name}. Available flags: {string.Join(", ", defaults.Values.Keys)}.")
             );
         var now = time.GetUtcNow();
         var row = new FeatureFlagRow(name, global ? null : actor.Tenant, enabled, actor.Subject, now);
         var scope = global ? "global" : "tenant";
-        var why = string.IsNullOrWhiteSpace(reason) ? "no reason was given" : reason;
+        var why = string.IsNullOrWhiteSpace(reason) ? "no reason given" : reason;
         var audit = new AuditEntry(
             now, actor.Subject, actor.Tenant, "feature_flag.set", name, "ok", actor.Ip, traceId, $"{Word(enabled)} ({scope}): {why}");
         if (await store.Save(row, audit) != AppendOutcome.Committed)
@@ -44,7 +44,7 @@ internal sealed class FeatureFlagsGrain(IFeatureFlagStore store, FeatureFlagDefa
             DeactivateOnIdle();
             return new FeatureFlagReply(
                 null,
-                Refusal.Of("unavailable", "The database did not confirm the change, so whether it was made is not known. Try again.")
+                Refusal.Of("unavailable", "The database did not confirm the change, so it may not have been saved. Try again.")
             );
         }
 
@@ -54,8 +54,8 @@ internal sealed class FeatureFlagsGrain(IFeatureFlagStore store, FeatureFlagDefa
         return new FeatureFlagReply(new(name, enabled, scope, row.UpdatedBy, row.UpdatedAt)
         {
             Note = View(name, actor.Tenant)!.Enabled == enabled ? null
-                : $"In tenant {actor.Tenant} it is still {Word(!enabled)}: the tenant's own setting stands before the one for all. "
-                    + "Set it with scope tenant.",
+                : $"The flag is still {Word(!enabled)} in tenant {actor.Tenant}, because the tenant's setting overrides the global "
+                    + "one. To change it, use the scope 'tenant'.",
         });
     }
 

@@ -80,9 +80,9 @@ internal sealed partial class RecoveryGrain(IRecoveryReader reader, IWorkerStore
         return count;
     }
 
-    [LoggerMessage(2101, LogLevel.Information, "recovery: nudged {Sessions} live sessions, woke {Approvals} open approvals")]
+    [LoggerMessage(2101, LogLevel.Information, "Recovery: reactivated {Sessions} active runs and {Approvals} pending approvals")]
     private partial void LogSwept(int sessions, int approvals);
 
-    [LoggerMessage(2102, LogLevel.Warning, "recovery: {Sessions} sessions were past their deadline without a turn and were woken")]
+    [LoggerMessage(2102, LogLevel.Warning, "Recovery: reactivated {Sessions} runs with overdue deadlines")]
     private partial void LogOverdue(int sessions);
 }

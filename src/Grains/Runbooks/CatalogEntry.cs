@@ -30,8 +30,8 @@ internal sealed record CatalogEntry(RunbookDocument Document, Runbook Runbook)
 
     internal static Refusal TooNew(NewestField field, int level) => Refusal.Of(
         "cluster_upgrading",
-        $"{field.Path} needs format level {field.Level}, and the cluster has {level}: hosts or workers of an earlier release are still there. "
-            + "`cavra cluster status` names them; try again when they are upgraded.");
+        $"{field.Path} requires format level {field.Level}, but the cluster is at level {level} because some servers or workers run an "
+            + "earlier release. List them with `cavra cluster status`, upgrade them, and try again.");
 
-    internal static Refusal NotFound(string id) => Refusal.Of("runbook_not_found", $"There is no runbook {id}.");
+    internal static Refusal NotFound(string id) => Refusal.Of("runbook_not_found", $"Runbook {id} not found.");
 }

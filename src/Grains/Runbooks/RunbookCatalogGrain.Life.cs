@@ -40,13 +40,17 @@ internal sealed partial class RunbookCatalogGrain
         if (outcome == AppendOutcome.Conflict && command.To == RunbookLife.Removed)
             return new(
                 [],
-                Refusal.Of("runbook_used", $"{id} has run, and its runs refer to it. Retire it: it starts nothing any more and stands in no list.")
+                Refusal.Of(
+                    "runbook_used",
+                    $"Runbook {id} cannot be deleted because runs refer to it. Archive it with `cavra runbook "
+                        + "retire` to hide it and prevent new runs.")
             );
         if (outcome != AppendOutcome.Committed)
         {
             // What is stored is read again.
             DeactivateOnIdle();
-            return new([], Refusal.Of("unavailable", "The database did not take the change, or nobody knows whether it did. Look, and try again."));
+            return new(
+                [], Refusal.Of("unavailable", "The database did not confirm the change. Check whether it was saved, and try again if it was not."));
         }
 
         _retired = retirement is null ? _retired.Remove(id) : _retired.SetItem(id, retirement);
@@ -57,6 +61,6 @@ internal sealed partial class RunbookCatalogGrain
     private static Refusal IsRetired(string id, RunbookRetirement retirement) =>
         Refusal.Of(
             "runbook_retired",
-            $"{retirement.Tell(id)} Start another one, or let an admin restore it."
+            $"{retirement.Tell(id)} Use a different runbook, or ask an admin to restore it."
         );
 }

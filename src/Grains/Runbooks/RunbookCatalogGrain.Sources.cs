@@ -25,7 +25,7 @@ internal sealed partial class RunbookCatalogGrain
             .Select(d => d.RunbookId).Order(StringComparer.Ordinal).ToImmutableArray();
         // Whoever else retired a runbook had a reason that a commit does not know.
         var back = _retired.Where(r => r.Value.By == subject && ids.Contains(r.Key)).Select(r => r.Key).ToImmutableArray();
-        var retirement = new RunbookRetirement(subject, now, $"its file is gone in commit {command.Commit[..RunbookOrigin.ShortHash]}");
+        var retirement = new RunbookRetirement(subject, now, $"its file was removed in commit {command.Commit[..RunbookOrigin.ShortHash]}");
         var after = new CatalogAfter(_newest, _retired.RemoveRange(back).AddRange(gone.Select(id => KeyValuePair.Create(id, retirement))), _outdated);
         var problems = new List<FileProblem>();
         foreach (var file in UseOrder.Of(given, f => f.Id, f => f.Uses))
@@ -34,13 +34,13 @@ internal sealed partial class RunbookCatalogGrain
         }
 
         foreach (var twice in given.Where(f => f.Id is not null).GroupBy(f => f.Id, StringComparer.Ordinal).Where(g => g.Count() > 1))
-            problems.Add(new(twice.Last().File.Path, 1, 1, $"{twice.First().File.Path} has the runbook_id {twice.Key} too."));
+            problems.Add(new(twice.Last().File.Path, 1, 1, $"Duplicate runbook_id {twice.Key}: it is also used in {twice.First().File.Path}."));
         if (problems.Count > 0) return new([.. problems.OrderBy(p => p.Path, StringComparer.Ordinal).Take(FileProblem.Most)], null);
 
         AuditEntry Entry(string action, string thing, string? detail) => new(now, subject, Tenant, action, thing, "ok", null, null, detail);
         var audit = after.Stored.Select(d => Entry("runbook.put", $"{d.RunbookId}@{d.Version}", $"{d.Digest} {d.Origin}"))
             .Concat(gone.Select(id => Entry("runbook.retire", id, retirement.Reason)))
-            .Concat(back.Select(id => Entry("runbook.restore", id, $"its file is back in commit {command.Commit[..RunbookOrigin.ShortHash]}")));
+            .Concat(back.Select(id => Entry("runbook.restore", id, $"its file was restored in commit {command.Commit[..RunbookOrigin.ShortHash]}")));
         if (after.Stored.Count + gone.Length + back.Length == 0) return new([], null);
         switch (await store.Take(Tenant, after.Stored, gone, retirement, back, [.. audit]))
         {
@@ -49,9 +49,9 @@ internal sealed partial class RunbookCatalogGrain
                 return new([], null) { Stored = [.. after.Stored.Select(d => d.RunbookId)], Retired = gone };
             case AppendOutcome.Conflict:
                 DeactivateOnIdle();
-                return new([], Refusal.Of("version_conflict", "Somebody stored one of the runbooks at the same moment."));
+                return new([], Refusal.Of("version_conflict", "Someone else saved one of the runbooks at the same time."));
             default:
-                return new([], Refusal.Of("unavailable", "The database did not take the runbooks; nothing was changed."));
+                return new([], Refusal.Of("unavailable", "Could not save the runbooks to the database. Nothing was changed."));
         }
     }
 
@@ -60,7 +60,7 @@ internal sealed partial class RunbookCatalogGrain
         current?.Origin is { } origin && sources?.Of(Tenant).ContainsKey(origin.Source) == true
             ? Refusal.Of(
                 "runbook_follows_source",
-                $"{current.RunbookId} follows {origin.Path} of the source {origin.Source}: change it there, and the next commit brings it.")
+                $"{current.RunbookId} is synced from {origin.Path} in repository {origin.Source}. Edit it there and commit the change.")
             : null;
 
     /// <summary>Reads a file as the catalog will be with the commit, and adds it; what is wrong with it otherwise.</summary>
@@ -76,7 +76,7 @@ internal sealed partial class RunbookCatalogGrain
         if (lacking is not null) return [Whole(lacking.Detail)];
         var current = Newest(runbook.RunbookId);
         if (current?.Origin is { } other && other.Source != command.Source && Follows(current) is not null)
-            return [Whole($"{runbook.RunbookId} follows {other.Path} of the source {other.Source}.")];
+            return [Whole($"{runbook.RunbookId} is already synced from {other.Path} in repository {other.Source}.")];
         var digest = RunbookCanonical.Digest(runbook);
         var isSame = current?.Digest == digest && current.Origin is { } own && own.Source == command.Source && own.Path == file.Path;
         if (isSame && IsAsSigned(current!, command)) return [];

@@ -105,7 +105,8 @@ internal sealed partial class RunbookCatalogGrain(
         if (loaded.Runbook is not { } runbook) return Refused([.. loaded.Problems], null);
         if (runbook.RunbookId != command.RunbookId)
             return Refused(
-                [new(1, 1, "runbook_id", $"The document says {runbook.RunbookId} and the path {command.RunbookId}; they must agree.")],
+                [new(1, 1, "runbook_id", $"The runbook_id in the document ({runbook.RunbookId}) does not match the ID in the "
+                    + $"URL ({command.RunbookId}).")],
                 null
             );
 
@@ -114,8 +115,8 @@ internal sealed partial class RunbookCatalogGrain(
         if (lacking is not null) return Refused([], lacking);
         if (command.IfMatch is { } wanted && wanted != "*" && wanted.Trim('"') != current?.Digest)
             return Refused([], Refusal.Of("version_conflict", current is null
-                ? "There is no such runbook yet; leave If-Match out to make it."
-                : $"The newest version is {current.Version} with digest {current.Digest}; read it and try again."));
+                ? "The runbook does not exist yet. Omit If-Match to create it."
+                : $"The runbook has changed: the latest version is {current.Version} (digest {current.Digest}). Reload it and try again."));
         var digest = RunbookCanonical.Digest(runbook);
         if (current?.Digest == digest) return Stored(current, isNew: false, isUnchanged: true);
         if (Follows(current) is { } elsewhere) return Refused([], elsewhere);
@@ -151,9 +152,10 @@ internal sealed partial class RunbookCatalogGrain(
                 return Stored(document, isNew: current is null, isUnchanged: false);
             case AppendOutcome.Conflict:
                 DeactivateOnIdle();
-                return Refused([], Refusal.Of("version_conflict", "Another version was stored at the same moment; read it and try again."));
+                return Refused(
+                    [], Refusal.Of("version_conflict", "Someone else saved a new version at the same time. Reload the runbook and try again."));
             default:
-                return Refused([], Refusal.Of("unavailable", "The database did not take the runbook; nothing was changed. Try again."));
+                return Refused([], Refusal.Of("unavailable", "Could not save the runbook to the database. Nothing was changed. Try again."));
         }
     }
 
@@ -262,7 +264,7 @@ internal sealed partial class RunbookCatalogGrain(
         var missing = open.Where(path => !stored.ContainsKey(path)).ToList();
         return (StepFolder.Settle(runbook, stored), missing.Count == 0 ? null : Refusal.Of(
             "folder_missing",
-            $"The folder {missing[0]} is not stored with the runbook: use `cavra runbook apply FILE` where it lies beside the file."));
+            $"The folder {missing[0]} was not uploaded with the runbook. Put it next to the runbook file and run `cavra runbook apply FILE`."));
     }
 
     private async Task<IReadOnlyDictionary<string, long>> StoredFiles(Runbook runbook, PlanRequest request)
@@ -305,8 +307,8 @@ internal sealed partial class RunbookCatalogGrain(
 
     private static Refusal ProfileNotDerivable(Runbook runbook) => Refusal.Of(
         "environment_profile_not_derivable",
-        $"{runbook.RunbookId} is for several environments ({string.Join(", ", runbook.Environments.Select(e => e.WireName()))}); "
-            + "say in which it runs with environment_profile.");
+        $"{runbook.RunbookId} supports several environments "
+            + $"({string.Join(", ", runbook.Environments.Select(e => e.WireName()))}). Select one with environment_profile.");
 
     private RunbookDocument? Newest(string id) => _newest.GetValueOrDefault(id)?.Document ?? _outdated.GetValueOrDefault(id).Document;
 
@@ -323,7 +325,8 @@ internal sealed partial class RunbookCatalogGrain(
 
             if (_newest.TryGetValue(id, out var named)) return named;
             refusal = _outdated.TryGetValue(id, out var old)
-                ? Refusal.Of("runbook_not_found", $"{id} was stored under older rules and cannot start under today's: {old.Problems} Store it anew.")
+                ? Refusal.Of(
+                    "runbook_not_found", $"{id} was saved by an earlier release and is no longer valid: {old.Problems} Fix it and save it again.")
                 : CatalogEntry.NotFound(id);
             return null;
         }
@@ -335,8 +338,9 @@ internal sealed partial class RunbookCatalogGrain(
         refusal = Refusal.Of(
             "runbook_not_derivable",
             fitting.Count == 0
-                ? $"No runbook's match rule fits the ticket {request.TicketId}; name one with runbook_id."
-                : $"Several runbooks fit the ticket {request.TicketId} ({string.Join(", ", fitting.Select(e => e.Document.RunbookId).Take(10))}); name one with runbook_id."
+                ? $"No runbook's match rule matches ticket {request.TicketId}. Specify a runbook with runbook_id."
+                : $"Several runbooks match ticket {request.TicketId} "
+                    + $"({string.Join(", ", fitting.Select(e => e.Document.RunbookId).Take(10))}). Specify one with runbook_id."
         );
         return null;
     }
@@ -344,11 +348,11 @@ internal sealed partial class RunbookCatalogGrain(
     [LoggerMessage(
         2151,
         LogLevel.Warning,
-        "tenant {TenantId}: runbook {RunbookId} version {Version} was stored under older rules and cannot start: {Problems}"
+        "Tenant {TenantId}: runbook {RunbookId} version {Version} was saved by an earlier release and is no longer valid: {Problems}"
     )]
     private partial void LogOutdated(string tenantId, string runbookId, int version, string problems);
 
-    [LoggerMessage(2152, LogLevel.Warning, "tenant {TenantId}: runbook {RunbookId} can start but has an invalid condition ({Field}): {Problem}")]
+    [LoggerMessage(2152, LogLevel.Warning, "Tenant {TenantId}: runbook {RunbookId} can start but has an invalid condition ({Field}): {Problem}")]
     private partial void LogImpossibleCondition(string tenantId, string runbookId, string field, string problem);
 
     private PutRunbookReply Stored(RunbookDocument document, bool isNew, bool isUnchanged) =>

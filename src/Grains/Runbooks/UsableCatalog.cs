@@ -15,7 +15,9 @@ internal sealed class UsableCatalog(
     public UsableRunbook? Find(string runbookId, out string? problem)
     {
         problem = retired.TryGetValue(runbookId, out var retirement) ? retirement.Tell(runbookId)
-            : outdated.Contains(runbookId) ? $"{runbookId} was stored under older rules; store it anew first." : null;
+            : outdated.Contains(runbookId)
+                ? $"{runbookId} was saved by an earlier release and is no longer valid. Fix it and save it again first."
+                : null;
         return problem is null && newest.TryGetValue(runbookId, out var entry) ? new(entry.Runbook, entry.Document.Version) : null;
     }
 }

@@ -111,7 +111,7 @@ internal sealed partial class ScheduleGrain
         catch (Exception e)
         {
             // The run may exist although the answer was lost: the next tick looks for it first.
-            LogNotStarted(e, schedule.Name, "its outcome is not known");
+            LogNotStarted(e, schedule.Name, "the outcome of the start request is unknown");
             return null;
         }
 
@@ -187,15 +187,19 @@ internal sealed partial class ScheduleGrain
         }
     }
 
-    [LoggerMessage(2542, LogLevel.Warning, "schedule {Name}: its reminder was not changed")]
+    [LoggerMessage(2542, LogLevel.Warning, "Schedule {Name}: could not update its reminder")]
     private partial void LogNoReminder(Exception error, string name);
 
-    [LoggerMessage(2543, LogLevel.Warning, "schedule {Name}: a run was not started, and is tried again: {Reason}")]
+    [LoggerMessage(2543, LogLevel.Warning, "Schedule {Name}: could not start a run and will retry: {Reason}")]
     private partial void LogNotStarted(Exception? error, string name, string reason);
 
-    [LoggerMessage(5573, LogLevel.Warning, "schedule {Name} is paused: {Reason}")]
+    [LoggerMessage(5573, LogLevel.Warning, "Schedule {Name} was paused: {Reason}")]
     private partial void LogPaused(string name, string reason);
 
-    [LoggerMessage(2544, LogLevel.Error, "schedule {Name}: this host cannot tell its dates, and starts nothing; does it know the time zone?")]
+    [LoggerMessage(
+        2544,
+        LogLevel.Error,
+        "Schedule {Name}: cannot calculate run times, so no runs will start. Check that its time zone is installed on this server"
+    )]
     private partial void LogNoDates(string name);
 }

@@ -40,7 +40,7 @@ internal sealed partial class ScheduleGrain(
         var (now, before) = (Now(), _stored);
         if (Conflict(before, version) is { } conflict) return conflict;
         if (before is null && await store.Count(Key.Tenant) >= Schedule.MaxPerTenant)
-            return No("schedules_full", $"There are {Schedule.MaxPerTenant} schedules, and no more are possible.");
+            return No("schedules_full", $"Schedule limit reached ({Schedule.MaxPerTenant}). Delete a schedule before you add another.");
         var row = (before?.RowVersion ?? now.ToUnixTimeMilliseconds()) + 1;
         var sameInterval = schedule.Every is not null && schedule.Every == before?.Schedule.Every;
         var saved = schedule with
@@ -89,7 +89,8 @@ internal sealed partial class ScheduleGrain(
         var missed = times is null ? [] : ScheduleLines.Held(ScheduleLook.Paused(times, stored.Decided, now), now).ToList();
         var resumed = Changed(stored.Schedule with { Paused = null, RefusedInARow = 0, Owner = owner }, actor, now, stored.RowVersion + 1);
         var next = stored.With(missed) with { Schedule = resumed, Decided = now };
-        if (await Change(next, Audit(actor, "schedule.resume", owner == stored.Schedule.Owner ? null : $"now of {owner}", traceId, now)) is { } no)
+        var newOwner = owner == stored.Schedule.Owner ? null : $"new owner: {owner}";
+        if (await Change(next, Audit(actor, "schedule.resume", newOwner, traceId, now)) is { } no)
             return no;
         missed.ForEach(line => metrics?.Count(line));
         return new(resumed);
@@ -108,7 +109,8 @@ internal sealed partial class ScheduleGrain(
         var mark = new IdempotencyMark($"schedule {schedule.Name} by hand {key}", Route, Route);
         if (await store.RunOf(stored.Tenant, schedule.Name, mark.Key) is { } earlier) return new(schedule, Run: line with { SessionId = earlier });
         if (await store.LiveRun(stored.Tenant, schedule.Name) is { } running)
-            return new(null, Refusal.Of("schedule_running", $"Run {running} of the schedule has not ended.").With("session_id", running.ToString()));
+            return new(
+                null, Refusal.Of("schedule_running", $"Run {running} from this schedule is still active.").With("session_id", running.ToString()));
 
         // In the name of the caller, not of the schedule's owner: nobody approves a run that they started.
         var start = await starter.Start(new(ScheduleLines.Request(schedule, actor))
@@ -159,9 +161,9 @@ internal sealed partial class ScheduleGrain(
     private AuditEntry Audit(Actor actor, string action, string? detail, string? traceId, DateTimeOffset now) =>
         new(now, actor.Subject, Key.Tenant, action, "schedule:" + Key.Name, "ok", actor.Ip, traceId, detail);
 
-    private static ScheduleReply NotFound => No("not_found", "There is no such schedule, or it is not yours.");
+    private static ScheduleReply NotFound => No("not_found", "The schedule does not exist or belongs to another user.");
 
-    private static ScheduleReply NotStored() => No("unavailable", "It could not be stored. Try again.");
+    private static ScheduleReply NotStored() => No("unavailable", "Could not save the schedule. Try again.");
 
     private static ScheduleReply No(string code, string detail) => new(null, Refusal.Of(code, detail));
 
@@ -169,15 +171,15 @@ internal sealed partial class ScheduleGrain(
         ? null
         : No("version_conflict", (wanted, before) switch
         {
-            (0, _) => "There is a schedule of this name already.",
-            (_, null) => "The schedule was removed.",
-            _ => $"The schedule was changed by {before.Schedule.UpdatedBy}; look at it and try again.",
+            (0, _) => "A schedule with this name already exists.",
+            (_, null) => "The schedule was deleted.",
+            _ => $"The schedule was changed by {before.Schedule.UpdatedBy}. Reload it and try again.",
         });
 
     private DateTimeOffset Now() => DateTimeOffset.FromUnixTimeMilliseconds(clock.Time.GetUtcNow().ToUnixTimeMilliseconds());
 
     private static DateTimeOffset WholeSecond(DateTimeOffset now) => DateTimeOffset.FromUnixTimeSeconds(now.ToUnixTimeSeconds());
 
-    [LoggerMessage(2541, LogLevel.Warning, "schedule {Name}: storing it ended as {Outcome}")]
+    [LoggerMessage(2541, LogLevel.Warning, "Schedule {Name}: save failed with outcome {Outcome}")]
     private partial void LogNotSaved(string name, AppendOutcome outcome);
 }

@@ -13,7 +13,7 @@ internal sealed class ScheduleMetrics
 
     public ScheduleMetrics(Meter meter)
     {
-        _starts = meter.CreateCounter<long>("schedule_starts_total", description: "Dates of schedules by what came of them");
+        _starts = meter.CreateCounter<long>("schedule_starts_total", description: "Number of scheduled run times, by outcome");
         foreach (var outcome in Outcomes) _starts.Add(0, new KeyValuePair<string, object?>("outcome", outcome));
     }
 

@@ -86,7 +86,7 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
         if (command is CreateSession) _stored.ExpectNone();
         if (!await _stored.Refresh()) return _commands.Unavailable();
         if (_stored.Current is { } session && session.Tenant != command.Actor.Tenant)
-            return new() { Refusal = Refusal.Of("not_found", "there is no such session") };
+            return new() { Refusal = Refusal.Of("not_found", "run not found") };
         if (command is CreateSession create)
         {
             var reply = await _commands.Create(_format?.Level < FormatLevel.Third ? create with { Facts = null } : create);
@@ -126,22 +126,22 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
     public async Task<CredentialPermit> Credentials(WorkerId worker, CredentialRun run)
     {
         if (!await _stored.Refresh()) return new() { Refusal = SessionCommandHandler.StoreRefusal };
-        if (_stored.Current is not { } session) return new() { Refusal = Refusal.Of("not_found", "there is no such session") };
+        if (_stored.Current is not { } session) return new() { Refusal = Refusal.Of("not_found", "run not found") };
         // The command is out only after policy and approvals, so a run that is out has both behind it.
         var key = new RunKey(run.AssignmentId, run.StepNumber, run.Attempt, run.IsRollback);
         if (!session.IsCurrent(worker, run.AssignmentId) || session.Run is not { Started: false, Stop: null } now || now.Key != key)
-            return new() { Refusal = Refusal.Of("stale_assignment", "the worker has no such run to start") };
+            return new() { Refusal = Refusal.Of("stale_assignment", "this step attempt is not waiting to start on this worker") };
         return new() { Tenant = session.Tenant, Environment = session.Plan.Environment, Uses = session.Plan.Steps[run.StepNumber - 1].Credentials };
     }
 
     public async Task<LoginPermit> Login(WorkerId worker, CredentialRun run, string host)
     {
         if (!await _stored.Refresh()) return new() { Refusal = SessionCommandHandler.StoreRefusal };
-        if (_stored.Current is not { } session) return new() { Refusal = Refusal.Of("not_found", "there is no such session") };
+        if (_stored.Current is not { } session) return new() { Refusal = Refusal.Of("not_found", "run not found") };
         var key = new RunKey(run.AssignmentId, run.StepNumber, run.Attempt, run.IsRollback);
         // As for credentials; but a step on many hosts logs in long after it has started.
         if (!session.IsCurrent(worker, run.AssignmentId) || session.Run is not { Stop: null } now || now.Key != key)
-            return new() { Refusal = Refusal.Of("stale_assignment", "the worker has no such run") };
+            return new() { Refusal = Refusal.Of("stale_assignment", "this step attempt is not assigned to this worker") };
         var step = session.Plan.Steps[run.StepNumber - 1];
         if (step.Hosts.IsDefault || step.Hosts.FirstOrDefault(h => h.Name == host) is not { } planned)
             return new() { Refusal = Refusal.Of("no_such_host", "the step does not run on this host") };

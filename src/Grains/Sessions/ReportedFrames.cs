@@ -53,7 +53,7 @@ internal sealed class ReportedFrames(Session session, WorkerId worker, DecisionC
             case Decision.Settled settled:
                 Session = settled.Session;
                 Events.AddRange(settled.Events);
-                Refuse(frame, "stale_assignment", "recorded as what became of the step", 0);
+                Refuse(frame, "stale_assignment", "recorded as the step's late result", 0);
                 break;
             case Decision.Refused refused:
                 Refuse(frame, refused.Refusal.Code, refused.Refusal.Detail, decision.AckedStreamSeq);

@@ -24,7 +24,7 @@ internal sealed class SessionApprovals(SessionContext context, StoredSession sto
         foreach (var approval in session.Approvals)
         {
             if (approval is not { State: ApprovalState.Expired, Reason: "voided" } || _voided.Contains(approval.Id)) continue;
-            if (await context.Attempt(() => Task(approval.Id).Void($"session {session.Id} went on without it"))) _voided.Add(approval.Id);
+            if (await context.Attempt(() => Task(approval.Id).Void($"run {session.Id} no longer needs this approval"))) _voided.Add(approval.Id);
         }
     }
 

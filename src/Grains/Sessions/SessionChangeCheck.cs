@@ -43,7 +43,7 @@ internal sealed class SessionChangeCheck(
         var document = await context.Grains.GetGrain<IRunbookCatalog>(tenant.Value).Get(plan.RunbookId, plan.RunbookVersion);
         var owner = document is null ? "" : CatalogEntry.Read(document, out _) is { } entry ? entry.Runbook.Owner ?? "" : null;
         var glass = await context.Grains.GetGrain<IBreakGlass>(tenant.Value).ActiveFor(session.TicketId);
-        var record = records is null ? new ChangeAnswer(null, "no connector has `changes`") : await records.FindFreshAsync(session.TicketId);
+        var record = records is null ? new ChangeAnswer(null, "no connector has `changes` enabled") : await records.FindFreshAsync(session.TicketId);
         return new(record, owner, hosts?.Of(tenant) ?? ImmutableDictionary<string, InventoryHost>.Empty, glass);
     }
 }

@@ -6,28 +6,28 @@ namespace Cavra.Actors.Grains.Sessions;
 /// <summary>What a session's grain logs.</summary>
 internal static partial class SessionLog
 {
-    [LoggerMessage(2041, LogLevel.Warning, "session {SessionId}: the store cannot be read; asked again soon")]
+    [LoggerMessage(2041, LogLevel.Warning, "Run {SessionId}: could not read from the database; retrying shortly")]
     public static partial void LoadFailed(ILogger log, Exception e, SessionId sessionId);
 
-    [LoggerMessage(2042, LogLevel.Warning, "session {SessionId}: another activation wrote after event {Seq}; this one deactivates")]
+    [LoggerMessage(2042, LogLevel.Warning, "Run {SessionId}: another activation wrote after event {Seq}; deactivating this one")]
     public static partial void Conflict(ILogger log, SessionId sessionId, long seq);
 
     [LoggerMessage(
         2043,
         LogLevel.Warning,
-        "session {SessionId}: the append after event {Seq} is not known to be durable; the session is loaded again"
+        "Run {SessionId}: the write after event {Seq} was not confirmed; reloading the run"
     )]
     public static partial void Unavailable(ILogger log, SessionId sessionId, long seq);
 
-    [LoggerMessage(2044, LogLevel.Debug, "session {SessionId}: a follower could not be reached and was removed; it subscribes again")]
+    [LoggerMessage(2044, LogLevel.Debug, "Run {SessionId}: removed an unreachable subscriber, which will resubscribe")]
     public static partial void FollowerRemoved(ILogger log, Exception e, SessionId sessionId);
 
-    [LoggerMessage(2045, LogLevel.Warning, "session {SessionId}: the audit cannot be written; the action is refused")]
+    [LoggerMessage(2045, LogLevel.Warning, "Run {SessionId}: rejected the action because the audit log could not be written")]
     public static partial void AuditFailed(ILogger log, Exception e, SessionId sessionId);
 
-    [LoggerMessage(2046, LogLevel.Warning, "session {SessionId}: an effect failed and is tried again")]
+    [LoggerMessage(2046, LogLevel.Warning, "Run {SessionId}: a follow-up action failed and will be retried")]
     public static partial void EffectFailed(ILogger log, Exception e, SessionId sessionId);
 
-    [LoggerMessage(2047, LogLevel.Warning, "session {SessionId}: an effect is put off: {Why}")]
+    [LoggerMessage(2047, LogLevel.Warning, "Run {SessionId}: a follow-up action was postponed: {Why}")]
     public static partial void EffectPutOff(ILogger log, SessionId sessionId, string why);
 }

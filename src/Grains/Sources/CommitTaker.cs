@@ -44,7 +44,7 @@ public sealed class CommitTaker(
         foreach (var (digest, archive) in content.Archives)
         {
             if (!await files.Save(source.Tenant, digest, archive, cancellationToken))
-                throw new SourceException("files_full", "The tenant's stored files take all the room that they may.", content.Commit);
+                throw new SourceException("files_full", "The tenant's file storage quota is used up.", content.Commit);
         }
 
         var command = new TakeRunbooks(source.Name, content.Commit.Id, content.Files)
@@ -63,16 +63,21 @@ public sealed class CommitTaker(
         }
 
         if (proposed is null || proposed.Revision == policy.Of(source.Tenant).Revision) return new(taken, count);
-        var reason = $"Commit {content.Commit.Id[..RunbookOrigin.ShortHash]} of {content.Commit.Author}: {content.Commit.Subject}";
+        var reason = $"Commit {content.Commit.Id[..RunbookOrigin.ShortHash]} by {content.Commit.Author}: {content.Commit.Subject}";
         var proposal = await proposer.Propose(by.Actor, proposed, reason, traceId: null, onlyNews: true, cancellationToken)
-            ?? throw new SourceException("too_many_proposals", $"{PolicyProposal.MaxOpen} policies wait for an admin already.", content.Commit);
+            ?? throw new SourceException(
+                "too_many_proposals", $"{PolicyProposal.MaxOpen} policy proposals are already waiting for admin review.", content.Commit);
         return new(taken, count, proposal.State == ProposalState.Open ? proposal.ProposalId : null);
     }
 
     private (PolicyData? Data, ImmutableArray<FileProblem> Problems) ReadPolicy(RunbookSource source, CommitContent content)
     {
         if (content.Policy is not { } text) return (null, []);
-        if (policy.File is { } file) return (null, [new(source.Policy!, 1, 1, $"This installation keeps its policy in the file {file}.")]);
+        if (policy.File is { } file)
+        {
+            return (
+                null, [new(source.Policy!, 1, 1, $"This instance reads its policy from the file {file}, so it cannot sync one from a repository.")]);
+        }
         // The policy in force may have conditions that this release refuses. That must not hold up the commit's runbooks.
         if (text == policy.Of(source.Tenant).Text) return (null, []);
         var data = PolicyData.Load(text, out var problems, source.Policy);

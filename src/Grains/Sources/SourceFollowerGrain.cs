@@ -151,12 +151,20 @@ internal sealed partial class SourceFollowerGrain(
         await store.Note(source, news.State, news.Audit, news.Notices);
     }
 
-    [LoggerMessage(2611, LogLevel.Information, "source {Source} of {TenantId}: took {Commit}: {Stored} runbook(s) stored, {Retired} retired")]
+    [LoggerMessage(
+        2611,
+        LogLevel.Information,
+        "Repository {Source} (tenant {TenantId}): synced {Commit}: {Stored} runbook(s) saved, {Retired} archived"
+    )]
     private partial void LogTaken(string source, string tenantId, string commit, int stored, int retired);
 
-    [LoggerMessage(2612, LogLevel.Warning, "source {Source} of {TenantId} is not followed, what was taken before stays: {Code}: {Problem}")]
+    [LoggerMessage(
+        2612,
+        LogLevel.Warning,
+        "Repository {Source} (tenant {TenantId}): sync failed; keeping the previously synced content: {Code}: {Problem}"
+    )]
     private partial void LogRefused(string source, string tenantId, string code, string problem);
 
-    [LoggerMessage(2613, LogLevel.Warning, "source {Source} of {TenantId}: the look failed; it is tried again")]
+    [LoggerMessage(2613, LogLevel.Warning, "Repository {Source} (tenant {TenantId}): sync failed and will be retried")]
     private partial void LogFailed(Exception error, string source, string tenantId);
 }

@@ -132,6 +132,6 @@ internal sealed partial class TargetLocksGrain(ITargetStore store, TimeProvider 
         }
     }
 
-    [LoggerMessage(2131, LogLevel.Warning, "tenant {TenantId}: those who wait for targets could not be looked at; it is tried again")]
+    [LoggerMessage(2131, LogLevel.Warning, "Tenant {TenantId}: could not check the runs waiting for target locks; will retry")]
     private partial void LogNotServed(Exception error, TenantId tenantId);
 }

@@ -61,10 +61,10 @@ internal sealed partial class AgentWorkerGrain
     /// <summary>
     /// A leave or drain that the status does not have yet: it is being stored, or the store's answer was lost. No session gets a place meanwhile.
     /// </summary>
-    private (string Rule, string Reason)? PendingLeave() => _leaving ? ("offline", "the worker leaves") : _undecided?.Row switch
+    private (string Rule, string Reason)? PendingLeave() => _leaving ? ("offline", "the worker is unregistering") : _undecided?.Row switch
     {
-        { Registered: false } => ("offline", "the worker may have left"),
-        { State: WorkerState.Draining } => ("draining", "it may drain; the database has yet to say so"),
+        { Registered: false } => ("offline", "the worker may have unregistered"),
+        { State: WorkerState.Draining } => ("draining", "the worker may be draining; waiting for the database to confirm"),
         _ => null,
     };
 
@@ -166,7 +166,7 @@ internal sealed partial class AgentWorkerGrain
         // Another activation was first: this one goes. Otherwise the channel and the places stay; only whether the row was written is not known.
         _versionUnknown = true;
         if (outcome == AppendOutcome.Conflict) GiveWay();
-        return Refusal.Of("unavailable", "The worker's state could not be stored. Try again.");
+        return Refusal.Of("unavailable", "Could not save the worker's state. Try again.");
     }
 
     /// <summary>

@@ -90,9 +90,9 @@ internal sealed partial class WorkerDirectoryGrain(IWorkerStore store, WorkerTim
         }
     }
 
-    [LoggerMessage(2020, LogLevel.Debug, "worker {WorkerId} could not be asked; the list shows what was known")]
+    [LoggerMessage(2020, LogLevel.Debug, "Could not query worker {WorkerId}; listing its last known state")]
     private partial void LogNotAsked(Exception error, WorkerId workerId);
 
-    [LoggerMessage(2021, LogLevel.Debug, "a dispatcher could not be told of a worker's change")]
+    [LoggerMessage(2021, LogLevel.Debug, "Could not notify a dispatcher of a worker change")]
     private partial void LogNotTold(Exception error);
 }

@@ -51,7 +51,7 @@ internal sealed class AssuranceConnectors : IAssuranceConnectors, IDisposable
     {
         var (began, started) = (_time.GetTimestamp(), _time.GetUtcNow());
         var request = connector.Kind.Render(connector, _redaction.Of(notice))!;
-        var outcome = new DeliveryOutcome(false, null, "no time was left", MayRetry: true);
+        var outcome = new DeliveryOutcome(false, null, "timed out before the first attempt", MayRetry: true);
         var (attempt, failed) = (0, 0);
         while (failed <= order.Retries)
         {

@@ -30,7 +30,7 @@ internal sealed class ChangeRecordReader(SiloSettings settings, WallClock clock)
     /// <inheritdoc/>
     public async Task<ChangeAnswer> FindFreshAsync(string ticket)
     {
-        if (_systems.IsEmpty) return new(null, "no connector has `changes`");
+        if (_systems.IsEmpty) return new(null, "no connector has `changes` enabled");
         var now = clock.Time.GetUtcNow();
         var answers = await Task.WhenAll(_systems.Select(s => _client.Change(s, ticket, CancellationToken.None)));
         // A record that is there counts, also while another system is silent.

@@ -47,16 +47,21 @@ internal sealed partial class FormerCredentials(PostgresStorage storage, SealedV
         return there.GetSpan().SequenceEqual(value.GetSpan());
     }
 
-    [LoggerMessage(2233, LogLevel.Information, "credentials of this host's data directory are in the database now, for all hosts: {Credentials}")]
+    [LoggerMessage(
+        2233,
+        LogLevel.Information,
+        "Moved credentials from this server's data directory to the database, where all servers can use them: {Credentials}"
+    )]
     private partial void LogTaken(string credentials);
 
     [LoggerMessage(
         2234,
         LogLevel.Warning,
-        "credentials_differ: {Folder} has other values than the database, whose count. If a step needs one of these, put it again: {Credentials}"
+        "credentials_differ: the values in {Folder} differ from those in the database, which take precedence. If a step needs the value from "
+            + "the folder, save the credential again: {Credentials}"
     )]
     private partial void LogOther(string folder, string credentials);
 
-    [LoggerMessage(2235, LogLevel.Warning, "the credential {Credential} could not be taken from the data directory: {Problem}")]
+    [LoggerMessage(2235, LogLevel.Warning, "Could not import credential {Credential} from the data directory: {Problem}")]
     private partial void LogNotOpened(string credential, string problem);
 }

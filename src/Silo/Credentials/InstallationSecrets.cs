@@ -25,7 +25,7 @@ public sealed partial class InstallationSecrets : IDisposable
     public SealedValues Values { get; }
 
     /// <summary>The keys that sign evidence; a host with the role <c>worker</c> has none.</summary>
-    public EvidenceKeys Evidence => _evidence ?? throw new InvalidOperationException("a worker has no key that signs evidence");
+    public EvidenceKeys Evidence => _evidence ?? throw new InvalidOperationException("A worker has no evidence signing key.");
 
     /// <summary>Checks this host's key and takes over what lies in its data directory.</summary>
     /// <exception cref="SealedValueException">The key is missing or another installation's.</exception>
@@ -88,6 +88,6 @@ public sealed partial class InstallationSecrets : IDisposable
         _evidence?.Dispose();
     }
 
-    [LoggerMessage(2236, LogLevel.Warning, "{Count} values were given up: the key {KeyId} that sealed them is lost")]
+    [LoggerMessage(2236, LogLevel.Warning, "Discarded {Count} encrypted values because their key {KeyId} is lost")]
     private static partial void LogGivenUp(ILogger log, int count, string keyId);
 }

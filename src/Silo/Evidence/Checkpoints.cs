@@ -49,7 +49,7 @@ internal sealed partial class Checkpoints(
     public async Task<AnchorLine> Checkpoint(AnchoredHead head, CancellationToken cancellationToken)
     {
         var asked = new Asked(head, new(TaskCreationOptions.RunContinuationsAsynchronously));
-        if (!_asked.Writer.TryWrite(asked)) throw new IOException("checkpoints are not written any more: the host is stopping");
+        if (!_asked.Writer.TryWrite(asked)) throw new IOException("Cannot write checkpoints: the server is stopping.");
         return await asked.Answer.Task.WaitAsync(cancellationToken);
     }
 
@@ -205,13 +205,13 @@ internal sealed partial class Checkpoints(
     [LoggerMessage(9501, LogLevel.Information, "Evidence signing works again. Anchored {Runs} postponed runs.")]
     private partial void LogSigningResumed(int runs);
 
-    [LoggerMessage(2211, LogLevel.Error, "the anchor file cannot be written; {Heads} heads wait for the next checkpoint")]
+    [LoggerMessage(2211, LogLevel.Error, "Cannot write the anchor file; {Heads} chain heads are postponed to the next checkpoint")]
     private partial void LogNotWritten(Exception error, int heads);
 
     [LoggerMessage(
         2212,
         LogLevel.Warning,
-        "heads written since {Since:o} could not be read; sessions that do not move any more are anchored when their evidence is asked for"
+        "Could not read the chain heads written since {Since:o}. Inactive runs will be anchored when their evidence is requested"
     )]
     private partial void LogNotTakenUp(Exception error, DateTimeOffset since);
 }

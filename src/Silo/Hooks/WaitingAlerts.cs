@@ -42,9 +42,9 @@ internal sealed partial class WaitingAlerts(
         }
     }
 
-    [LoggerMessage(3702, LogLevel.Warning, "hook {Hook}: its waiting alerts could not be started; this is tried again")]
+    [LoggerMessage(3702, LogLevel.Warning, "Webhook {Hook}: could not start runs for its queued alerts; will retry")]
     private partial void LogNotWoken(Exception error, string hook);
 
-    [LoggerMessage(3703, LogLevel.Warning, "which hooks have waiting alerts could not be read; this is tried again")]
+    [LoggerMessage(3703, LogLevel.Warning, "Could not list the webhooks with queued alerts; will retry")]
     private partial void LogNotRead(Exception error);
 }

@@ -13,14 +13,14 @@ public static class ServerConfiguration
         var configuration = new ConfigurationBuilder();
         if (arguments is ["--config", var file])
         {
-            if (!File.Exists(file)) throw new SettingException("--config", $"names {file}, which does not exist");
+            if (!File.Exists(file)) throw new SettingException("--config", $"refers to {file}, which does not exist");
             configuration.AddJsonFile(Path.GetFullPath(file), optional: false, reloadOnChange: false);
         }
         else if (arguments.Length > 0)
         {
             throw new SettingException(
                 arguments[0],
-                "is not understood; this program takes --config FILE and settings from the environment (CAVRA_...)");
+                "is not a valid argument. Use --config FILE or CAVRA_* environment variables");
         }
 
         // The in-memory provider keeps values that the program sets itself when the other providers are reloaded.

@@ -73,7 +73,7 @@ public record ServerSettings
         return settings.ClockOffset == TimeSpan.Zero || settings.IsDevelopment
             ? settings
             : throw new SettingException(
-                "CAVRA_CLOCK_OFFSET", "shifts the clock and is for the development issuer only; CAVRA_JWKS names a real one");
+                "CAVRA_CLOCK_OFFSET", "is only allowed with the development identity provider, but CAVRA_JWKS is set");
     }
 
     /// <summary>Creates the contents of <see cref="DevFile"/>, without a worker port or tokens.</summary>
@@ -136,7 +136,7 @@ public record ServerSettings
         }
         catch (RedactionRulesException error)
         {
-            throw new SettingException(ServerSettingTable.RedactionPatterns.Variable, $"names {path}, which cannot be used: {error.Message}");
+            throw new SettingException(ServerSettingTable.RedactionPatterns.Variable, $"refers to {path}, which cannot be loaded: {error.Message}");
         }
     }
 }

@@ -22,7 +22,7 @@ public static class StartupErrors
         IOException { InnerException: AddressInUseException } or AddressInUseException => ExplainPortInUse(error, settings?.Listeners ?? []),
         IOException { InnerException: SocketException cause } => ExplainBindFailure(cause, settings?.Listeners ?? []),
         SocketException cause => ExplainBindFailure(cause, settings?.Listeners ?? []),
-        CryptographicException => $"a key or certificate under {settings?.Data.Keys} cannot be read: {error.Message}",
+        CryptographicException => $"cannot read a key or certificate in {settings?.Data.Keys}: {error.Message}",
         UnauthorizedAccessException => $"{error.Message} The data directory is CAVRA_DATA ({settings?.Data.Root}).",
         InvalidDataException or InvalidOperationException or FormatException or IOException => error.Message,
         _ => null,
@@ -34,16 +34,16 @@ public static class StartupErrors
         var named = listeners.Where(l => error.Message.Contains($":{l.EndPoint.Port}:", StringComparison.Ordinal)).ToList();
         var candidates = named.Count > 0 ? named : [.. listeners.Where(l => l.EndPoint.Port != 0)];
         if (candidates.Count == 0) return error.Message;
-        return $"port {Join(candidates, l => l.EndPoint.Port)} on {Join(candidates, l => l.EndPoint.Address)} is in use. "
-            + $"Stop what listens there, or choose another port with {Join(candidates, l => l.PortSetting.Variable)} (0 takes a free one).";
+        return $"port {Join(candidates, l => l.EndPoint.Port)} on {Join(candidates, l => l.EndPoint.Address)} is in use. Stop the process that is "
+            + $"using it, or choose another port with {Join(candidates, l => l.PortSetting.Variable)} (0 selects a free port).";
     }
 
     // The exception does not identify the listener, so the message lists all of them.
     private static string ExplainBindFailure(SocketException error, ImmutableArray<Listener> listeners) => error.SocketErrorCode switch
     {
         SocketError.AccessDenied =>
-            $"not allowed to listen on port {Join(listeners, l => l.EndPoint.Port)}: ports below 1024 need privileges. "
-            + $"Choose another port with {Join(listeners, l => l.PortSetting.Variable)}.",
+            $"not allowed to listen on port {Join(listeners, l => l.EndPoint.Port)}: ports below 1024 require privileges. Choose another port "
+                + $"with {Join(listeners, l => l.PortSetting.Variable)}.",
         SocketError.AddressNotAvailable =>
             $"{Join(listeners, l => l.EndPoint.Address)} is not an address of this machine. "
             + $"Correct {Join(listeners, l => l.AddressSetting.Variable)}.",

@@ -47,7 +47,7 @@ public sealed record HostSource
         {
             var sources = JsonSerializer.Deserialize<ImmutableArray<HostSource>>(File.ReadAllBytes(path), Json);
             if (sources.IsDefault || sources.Length > MaxSources)
-                throw new SettingException(setting.Variable, $"must name a file with a list of at most {MaxSources} sources");
+                throw new SettingException(setting.Variable, $"must refer to a file that lists at most {MaxSources} sources");
             foreach (var source in sources)
             {
                 if (source.Problem() is { } problem) throw new SettingException(setting.Variable, $"{path}: the source '{source.Name}' {problem}");
@@ -63,14 +63,14 @@ public sealed record HostSource
 
     private string? Problem()
     {
-        if (Name.Length is 0 or > HostImportOptions.MaxSource) return $"needs a name of 1 to {HostImportOptions.MaxSource} characters";
-        if (Tenant.Length == 0) return "needs a tenant";
-        if (EnvironmentWords.Parse(EnvironmentMap) is null) return "needs an environment_map such as test=staging, qa=staging";
-        if (Url is null == Program is null) return "needs either url or program";
+        if (Name.Length is 0 or > HostImportOptions.MaxSource) return $"must have a name of 1 to {HostImportOptions.MaxSource} characters";
+        if (Tenant.Length == 0) return "must have a tenant";
+        if (EnvironmentWords.Parse(EnvironmentMap) is null) return "must have a valid environment_map, such as test=staging, qa=staging";
+        if (Url is null == Program is null) return "must have either url or program, but not both";
         if (Program is { } program && (program.IsDefaultOrEmpty || !Path.IsPathRooted(program[0])))
-            return "needs a program with its whole path, then its arguments";
-        if (Url is { } url && !IsPrivate(url)) return "needs an https address; http is only taken on this machine";
-        return Interval >= TimeSpan.FromSeconds(10) && Interval <= TimeSpan.FromDays(7) ? null : "needs an interval 'every' from 10s to 7d";
+            return "must specify program as an absolute path followed by its arguments";
+        if (Url is { } url && !IsPrivate(url)) return "must use an https URL; http is only allowed for localhost";
+        return Interval >= TimeSpan.FromSeconds(10) && Interval <= TimeSpan.FromDays(7) ? null : "must set 'every' to an interval from 10s to 7d";
     }
 
     // An inventory decides where steps log in: nobody on the way may change it.

@@ -34,7 +34,7 @@ internal sealed class HostSourceReader : IDisposable
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new HostSourceException($"it took longer than {Longest.TotalSeconds:0} s");
+            throw new HostSourceException($"timed out after {Longest.TotalSeconds:0} s");
         }
     }
 
@@ -50,7 +50,7 @@ internal sealed class HostSourceReader : IDisposable
         using var response = await _http.SendAsync(request, cancellationToken);
         return response.IsSuccessStatusCode
             ? await response.Content.ReadAsByteArrayAsync(cancellationToken)
-            : throw new HostSourceException($"the server answered {(int)response.StatusCode}");
+            : throw new HostSourceException($"the server returned HTTP {(int)response.StatusCode}");
     }
 
     private static async Task<byte[]> Run(string[] program, CancellationToken cancellationToken)
@@ -75,7 +75,7 @@ internal sealed class HostSourceReader : IDisposable
             var output = await ReadUpTo(process.StandardOutput.BaseStream, HostFile.MaxBytes, keepReading: false, limit.Token);
             await process.WaitForExitAsync(limit.Token);
             if (process.ExitCode == 0) return output;
-            throw new HostSourceException($"the program ended with {process.ExitCode}: {Encoding.UTF8.GetString(await errors).Trim()}");
+            throw new HostSourceException($"the program exited with code {process.ExitCode}: {Encoding.UTF8.GetString(await errors).Trim()}");
         }
         finally
         {
@@ -89,7 +89,7 @@ internal sealed class HostSourceReader : IDisposable
         var buffer = new byte[16 * 1024];
         while (await stream.ReadAsync(buffer, cancellationToken) is > 0 and var count)
         {
-            if (!keepReading && bytes.Length + count > most) throw new HostSourceException($"it has more than {most} bytes");
+            if (!keepReading && bytes.Length + count > most) throw new HostSourceException($"the inventory is larger than {most} bytes");
             await bytes.WriteAsync(buffer.AsMemory(0, (int)Math.Min(count, most - bytes.Length)), cancellationToken);
         }
 

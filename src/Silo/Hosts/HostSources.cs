@@ -66,12 +66,16 @@ internal sealed partial class HostSources(ImmutableArray<HostSource> sources, Ho
         }
     }
 
-    [LoggerMessage(2222, LogLevel.Information, "imported hosts from {Source} for {TenantId}: {Added} added, {Changed} changed, {Missing} missing")]
+    [LoggerMessage(
+        2222,
+        LogLevel.Information,
+        "Imported hosts from {Source} for tenant {TenantId}: {Added} added, {Changed} changed, {Missing} missing"
+    )]
     private partial void LogImported(string source, string tenantId, int added, int changed, int missing);
 
-    [LoggerMessage(2223, LogLevel.Warning, "importing hosts from {Source} for {TenantId} was refused: {Problem}")]
+    [LoggerMessage(2223, LogLevel.Warning, "Host import from {Source} for tenant {TenantId} was rejected: {Problem}")]
     private partial void LogRefused(string source, string tenantId, string problem);
 
-    [LoggerMessage(2224, LogLevel.Error, "importing hosts from {Source} for {TenantId} failed")]
+    [LoggerMessage(2224, LogLevel.Error, "Host import from {Source} for tenant {TenantId} failed")]
     private partial void LogFailed(Exception error, string source, string tenantId);
 }

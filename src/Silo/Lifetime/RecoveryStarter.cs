@@ -50,6 +50,6 @@ internal sealed partial class RecoveryStarter(
         }
     }
 
-    [LoggerMessage(2103, LogLevel.Warning, "what lived before the start could not be woken; tried again")]
+    [LoggerMessage(2103, LogLevel.Warning, "Could not reactivate existing runs and approvals after startup; will retry")]
     private partial void LogFailed(Exception error);
 }

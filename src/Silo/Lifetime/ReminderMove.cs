@@ -42,6 +42,6 @@ internal sealed partial class ReminderMove(SiloStorage storage, IReminderTable t
         return due < soon ? soon : due;
     }
 
-    [LoggerMessage(2531, LogLevel.Information, "{Reminders} reminders of an earlier release were taken over")]
+    [LoggerMessage(2531, LogLevel.Information, "Migrated {Reminders} reminders from an earlier release")]
     private partial void LogMoved(int reminders);
 }

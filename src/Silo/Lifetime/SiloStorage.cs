@@ -27,14 +27,14 @@ public sealed class SiloStorage(SiloSettings settings, SiloPlace place, TimeProv
     /// <summary>The open storage.</summary>
     /// <exception cref="InvalidOperationException">The host has not started.</exception>
     public PostgresStorage Storage =>
-        _storage ?? Opened() ?? throw new InvalidOperationException("the database is not open yet; the host has not started");
+        _storage ?? Opened() ?? throw new InvalidOperationException("The database is not open yet because the server has not started.");
 
     /// <summary>What was stored and readers are to be told.</summary>
     public ChangeOutbox Changes { get; } = new();
 
     /// <summary>The secrets that all hosts of the installation share.</summary>
     public InstallationSecrets Secrets => Storage is not null && _secrets is { } secrets ? secrets
-        : throw new InvalidOperationException("this host only holds the database");
+        : throw new InvalidOperationException("This server only runs the database.");
 
     /// <summary>Connection string for people and tools on this machine (dev.json).</summary>
     public string ConnectionString => _cluster?.OwnerConnectionString ?? settings.Database ?? "";

@@ -75,6 +75,6 @@ internal abstract partial class StoredDirectory(TimeProvider time, ILogger log) 
         }
     }
 
-    [LoggerMessage(2221, LogLevel.Warning, "what this host keeps in memory could not be read anew; what was read before stays in use")]
+    [LoggerMessage(2221, LogLevel.Warning, "Could not refresh this server's cache; using the previously loaded data")]
     private partial void LogNotRead(Exception error);
 }

@@ -225,23 +225,24 @@ internal sealed partial class NotificationSender(
     [LoggerMessage(
         2301,
         LogLevel.Warning,
-        "notification {Id} ({EventType}) to {Connector} is dead after {Attempts} attempt(s): {Error}; cavra notification resend {Id}"
+        "Notification {Id} ({EventType}) to {Connector} failed permanently after {Attempts} attempt(s): {Error}. To "
+            + "retry, run: cavra notification resend {Id}"
     )]
     private partial void LogDead(long id, string eventType, string connector, int attempts, string? error);
 
-    [LoggerMessage(2302, LogLevel.Warning, "notification {Id} to {Connector}: attempt {Attempt} failed: {Error}")]
+    [LoggerMessage(2302, LogLevel.Warning, "Notification {Id} to {Connector}: attempt {Attempt} failed: {Error}")]
     private partial void LogAgain(long id, string connector, int attempt, string? error);
 
-    [LoggerMessage(2303, LogLevel.Warning, "notification {Id} to {Connector}: how it ended could not be noted; it is sent again")]
+    [LoggerMessage(2303, LogLevel.Warning, "Notification {Id} to {Connector}: could not record the result, so it will be sent again")]
     private partial void LogNotNoted(Exception error, long id, string connector);
 
     [LoggerMessage(
         2304,
         LogLevel.Warning,
-        "{Count} notification(s) waited for connectors that are not configured any more; they are dead letters now"
+        "Marked {Count} notification(s) as dead letters because their connectors are no longer configured"
     )]
     private partial void LogBuried(int count);
 
-    [LoggerMessage(2305, LogLevel.Warning, "notification {Id} to {Connector} was taken, but {Remark}")]
+    [LoggerMessage(2305, LogLevel.Warning, "Notification {Id} to {Connector} was delivered, but {Remark}")]
     private partial void LogInPart(long id, string connector, string remark);
 }

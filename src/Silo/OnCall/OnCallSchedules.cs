@@ -72,7 +72,7 @@ internal sealed partial class OnCallSchedules(
         }
         catch (OnCallException e)
         {
-            throw new SettingException(SettingTable.OnCall.Variable, $"names {path}, which cannot be used: {e.Message}");
+            throw new SettingException(SettingTable.OnCall.Variable, $"refers to {path}, which cannot be loaded: {e.Message}");
         }
 
         await base.StartAsync(cancellationToken);
@@ -192,19 +192,23 @@ internal sealed partial class OnCallSchedules(
         Interlocked.Increment(ref _version);
     }
 
-    [LoggerMessage(2237, LogLevel.Warning, "the on-call schedules in {Path} cannot be read, the last known ones count: {Problem}")]
+    [LoggerMessage(2237, LogLevel.Warning, "Cannot read the on-call schedules in {Path}; using the last known schedules: {Problem}")]
     private partial void LogFile(string path, string problem);
 
-    [LoggerMessage(2238, LogLevel.Warning, "the on-call schedule {Schedule} of {TenantId} does not answer, the last known one counts: {Problem}")]
+    [LoggerMessage(2238, LogLevel.Warning, "Cannot fetch on-call schedule {Schedule} for tenant {TenantId}; using the last known shifts: {Problem}")]
     private partial void LogSilent(string schedule, string tenantId, string problem);
 
-    [LoggerMessage(2239, LogLevel.Information, "the on-call schedule {Schedule} of {TenantId} answers again")]
+    [LoggerMessage(2239, LogLevel.Information, "On-call schedule {Schedule} for tenant {TenantId} is available again")]
     private partial void LogAnswers(string schedule, string tenantId);
 
-    [LoggerMessage(2615, LogLevel.Warning, "on-call file {Path}: {Problem}")]
+    [LoggerMessage(2615, LogLevel.Warning, "On-call file {Path}: {Problem}")]
     private partial void LogFileWarning(string path, string problem);
 
-    [LoggerMessage(2616, LogLevel.Warning, "on-call schedule {Schedule}: nobody from tenant {TenantId} has signed in; check its spelling in {Path}")]
+    [LoggerMessage(
+        2616,
+        LogLevel.Warning,
+        "On-call schedule {Schedule}: no user from tenant {TenantId} has signed in. Check the tenant's spelling in {Path}"
+    )]
     private partial void LogUnknownTenant(string schedule, string tenantId, string path);
 
     /// <summary>A schedule as it was read last.</summary>

@@ -45,7 +45,7 @@ internal sealed class PagerDutySchedules : IDisposable
             if (isLast) return shifts;
         }
 
-        throw new OnCallException($"PagerDuty has more than {MaxPages * PageSize} shifts");
+        throw new OnCallException($"PagerDuty returned more than {MaxPages * PageSize} shifts");
     }, cancellationToken);
 
     /// <summary>Reads the shifts from the schedule itself (<c>GET /schedules/{id}</c>), including overrides.</summary>
@@ -73,7 +73,7 @@ internal sealed class PagerDutySchedules : IDisposable
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new OnCallException($"PagerDuty took longer than {Longest.TotalSeconds:0} s");
+            throw new OnCallException($"PagerDuty timed out after {Longest.TotalSeconds:0} s");
         }
         catch (Exception e) when (e is HttpRequestException or IOException or UnauthorizedAccessException)
         {
@@ -81,7 +81,7 @@ internal sealed class PagerDutySchedules : IDisposable
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
         {
-            throw new OnCallException("PagerDuty's answer is no list of on-calls");
+            throw new OnCallException("PagerDuty's response is not a valid list of on-calls");
         }
     }
 
@@ -101,7 +101,7 @@ internal sealed class PagerDutySchedules : IDisposable
         using var response = await _http.SendAsync(request, cancellationToken);
         return response.IsSuccessStatusCode
             ? JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(cancellationToken))
-            : throw new OnCallException($"PagerDuty answered {(int)response.StatusCode}");
+            : throw new OnCallException($"PagerDuty returned HTTP {(int)response.StatusCode}");
     }
 
     /// <summary>Without a start somebody is always on call, without an end until further notice.</summary>

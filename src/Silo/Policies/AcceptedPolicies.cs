@@ -47,14 +47,15 @@ internal sealed partial class AcceptedPolicies(SiloStorage storage, PolicyDataSo
 
         var problem = new PolicyDataException($"that tenant {registry.Tenant} accepted", problems).Message;
         LogNotInForce(registry.Tenant.Value, problem);
-        var closed = $"Nothing may run: {problem} An administrator can propose one that can be read.";
+        var closed = $"All steps are denied: {problem} An admin must propose a valid policy.";
         return (registry.Revision, former ?? PolicyData.Unusable(text, closed), problem);
     }
 
-    [LoggerMessage(2604, LogLevel.Information, "the policy {Revision} of tenant {TenantId} is in force")]
+    [LoggerMessage(2604, LogLevel.Information, "Policy {Revision} is now active for tenant {TenantId}")]
     private partial void LogInForce(string tenantId, string revision);
 
     [LoggerMessage(
-        2605, LogLevel.Error, "the policy of tenant {TenantId} cannot be used; the one before stays in force, or nothing may run: {Problem}")]
+        2605, LogLevel.Error,
+        "The policy for tenant {TenantId} is invalid. The previous policy remains active; if there is none, all steps are denied: {Problem}")]
     private partial void LogNotInForce(string tenantId, string problem);
 }

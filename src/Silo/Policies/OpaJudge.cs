@@ -61,7 +61,7 @@ internal sealed partial class OpaJudge : IPolicyJudge, IDisposable
             }
             catch (OperationCanceledException)
             {
-                return Denied("opa.unavailable", $"The policy service did not answer within {_timeout.TotalSeconds:0.#} s, so nothing may run.");
+                return Denied("opa.unavailable", $"Denied: the policy service did not respond within {_timeout.TotalSeconds:0.#} s.");
             }
         }))];
     }
@@ -77,15 +77,15 @@ internal sealed partial class OpaJudge : IPolicyJudge, IDisposable
             var body = await answer.Content.ReadAsByteArrayAsync(cancellationToken);
             return answer.IsSuccessStatusCode
                 ? Read(body)
-                : Denied("opa.unavailable", $"The policy service answered with status {(int)answer.StatusCode}, so nothing may run.");
+                : Denied("opa.unavailable", $"Denied: the policy service returned HTTP {(int)answer.StatusCode}.");
         }
         catch (Exception e) when (e is HttpRequestException or IOException)
         {
-            return Denied("opa.unavailable", "The policy service cannot be reached, so nothing may run.", e.Message);
+            return Denied("opa.unavailable", "Denied: the policy service is unreachable.", e.Message);
         }
         catch (JsonException e)
         {
-            return Denied("opa.invalid", "The policy service's answer cannot be read, so nothing may run.", e.Message);
+            return Denied("opa.invalid", "Denied: the policy service's response could not be parsed.", e.Message);
         }
     }
 
@@ -112,13 +112,13 @@ internal sealed partial class OpaJudge : IPolicyJudge, IDisposable
         using var document = JsonDocument.Parse(body);
         var root = document.RootElement;
         if (root.ValueKind != JsonValueKind.Object || !root.TryGetProperty("result", out var result))
-            return Denied("opa.undefined", "The policy service has no decision on this command, so it may not run.");
+            return Denied("opa.undefined", "Denied: the policy service returned no decision for this command.");
         var revision = Revision(root);
         if (result.ValueKind is JsonValueKind.True or JsonValueKind.False)
             return Decision(result.GetBoolean(), false, false, [], revision);
         if (result.ValueKind != JsonValueKind.Object || Flag(result, "allow", required: true) is not { } allow
             || Flag(result, "two_keys", required: false) is not { } twoKeys || Flag(result, "approval", required: false) is not { } approval)
-            return Denied("opa.invalid", "The policy service's answer is no decision, so nothing may run.");
+            return Denied("opa.invalid", "Denied: the policy service's response is not a valid decision.");
         return Decision(allow, twoKeys, approval, Rules(result), revision);
     }
 
@@ -132,9 +132,9 @@ internal sealed partial class OpaJudge : IPolicyJudge, IDisposable
                     "opa.decision",
                     verdict switch
                     {
-                        Verdict.Deny => "The policy service denies it.",
-                        Verdict.Allow => "The policy service allows it.",
-                        _ => "The policy service wants it approved.",
+                        Verdict.Deny => "Denied by the policy service.",
+                        Verdict.Allow => "Allowed by the policy service.",
+                        _ => "The policy service requires approval.",
                     }
                 ),
             ];
@@ -165,7 +165,8 @@ internal sealed partial class OpaJudge : IPolicyJudge, IDisposable
         if (result.TryGetProperty("rules", out var list) && list.ValueKind == JsonValueKind.Array)
             foreach (var rule in list.EnumerateArray().Take(MaxRules))
                 if (rule.ValueKind == JsonValueKind.Object && Text(rule, "id") is { Length: > 0 } id)
-                    rules.Add(new RuleHit("opa:" + id, Text(rule, "reason") is { Length: > 0 } reason ? reason : "The policy service says so."));
+                    rules.Add(
+                        new RuleHit("opa:" + id, Text(rule, "reason") is { Length: > 0 } reason ? reason : "The policy service gave no reason."));
         return rules.ToImmutable();
     }
 
@@ -197,7 +198,7 @@ internal sealed partial class OpaJudge : IPolicyJudge, IDisposable
         return new() { Verdict = Verdict.Deny, Rules = [new RuleHit(rule, reason)], Reason = reason, Revision = "opa" };
     }
 
-    [LoggerMessage(2603, LogLevel.Warning, "no usable answer from the policy service ({Rule}): {Cause}")]
+    [LoggerMessage(2603, LogLevel.Warning, "No valid response from the policy service ({Rule}): {Cause}")]
     private static partial void Failed(ILogger logger, string rule, string cause);
 }
 

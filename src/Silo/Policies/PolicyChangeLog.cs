@@ -22,12 +22,12 @@ internal static partial class PolicyChangeLog
         foreach (var warning in data.Warnings) LogImpossibleCondition(logger, source, warning.Line, warning.Path, warning.Message);
     }
 
-    [LoggerMessage(2606, LogLevel.Warning, "{Source} is in force but has an invalid condition in line {Line} ({Field}): {Problem}")]
+    [LoggerMessage(2606, LogLevel.Warning, "{Source} is active but has an invalid condition on line {Line} ({Field}): {Problem}")]
     private static partial void LogImpossibleCondition(ILogger logger, string source, int line, string field, string problem);
 
-    [LoggerMessage(2601, LogLevel.Information, "the policy data changed; the new revision is in force")]
+    [LoggerMessage(2601, LogLevel.Information, "The policy changed; the new revision is active")]
     private static partial void InForce(ILogger logger);
 
-    [LoggerMessage(2602, LogLevel.Error, "the policy data changed and cannot be used, the last good ones stay in force: {Problem}")]
+    [LoggerMessage(2602, LogLevel.Error, "The updated policy is invalid; the last valid policy remains active: {Problem}")]
     private static partial void NotInForce(ILogger logger, string problem);
 }

@@ -33,7 +33,7 @@ internal sealed class FolderArchive(string root) : IEvidenceArchive
             await using (var written = File.OpenRead(draft))
             {
                 if (Convert.ToHexStringLower(await SHA256.HashDataAsync(written, cancellationToken)) != sha256)
-                    throw new IOException($"{location} is not what was written");
+                    throw new IOException($"verification failed: the content of {location} differs from what was written");
             }
 
             File.Move(draft, location, overwrite: true);

@@ -23,7 +23,7 @@ internal sealed class ObjectArchive(ObjectStore store, TimeProvider time) : IEvi
     {
         using var content = new StreamContent(bundle);
         using var answer = await Send(HttpMethod.Put, location, sha256, content, cancellationToken);
-        if (!answer.IsSuccessStatusCode) throw Refused(answer, "did not take");
+        if (!answer.IsSuccessStatusCode) throw Refused(answer, "could not store");
     }
 
     public void Keep(string location)
@@ -37,7 +37,7 @@ internal sealed class ObjectArchive(ObjectStore store, TimeProvider time) : IEvi
         using var answer = await Send(HttpMethod.Delete, location, NoContent, null, cancellationToken);
         // Evidence is often kept where nobody may delete: such a store says so, and asking again changes nothing.
         if (answer.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.MethodNotAllowed or HttpStatusCode.Conflict) return false;
-        return answer.IsSuccessStatusCode || answer.StatusCode == HttpStatusCode.NotFound ? true : throw Refused(answer, "did not remove");
+        return answer.IsSuccessStatusCode || answer.StatusCode == HttpStatusCode.NotFound ? true : throw Refused(answer, "could not delete");
     }
 
     public async Task<Stream?> Open(string location, CancellationToken cancellationToken)
@@ -45,7 +45,7 @@ internal sealed class ObjectArchive(ObjectStore store, TimeProvider time) : IEvi
         if (!location.StartsWith(Root, StringComparison.Ordinal)) return null;
         var answer = await Send(HttpMethod.Get, location, NoContent, null, cancellationToken);
         if (answer.IsSuccessStatusCode) return await answer.Content.ReadAsStreamAsync(cancellationToken);
-        using (answer) return answer.StatusCode == HttpStatusCode.NotFound ? null : throw Refused(answer, "did not give");
+        using (answer) return answer.StatusCode == HttpStatusCode.NotFound ? null : throw Refused(answer, "could not return");
     }
 
     public void Dispose() => _client.Dispose();

@@ -38,7 +38,7 @@ public sealed record RetentionSettings
                 ? settings
                 : throw new SettingException(
                     SettingTable.RetentionArchive.Variable,
-                    "is missing: nothing is removed before its evidence is archived"
+                    "is required: evidence must be archived before data is deleted"
                 );
         if (place.StartsWith("s3://", StringComparison.Ordinal))
             return settings with { Store = ObjectStore.Read(configuration, place) };
@@ -102,7 +102,8 @@ public sealed record ObjectStore(Uri Endpoint, string Region, string Bucket, str
         )
             throw SettingTable.RetentionS3Url.Wrong(SettingTable.RetentionS3Url.Text(configuration));
         var secret = Needed(configuration, SettingTable.RetentionS3SecretFile);
-        if (!File.Exists(secret)) throw new SettingException(SettingTable.RetentionS3SecretFile.Variable, $"names {secret}, which does not exist");
+        if (!File.Exists(secret))
+            throw new SettingException(SettingTable.RetentionS3SecretFile.Variable, $"refers to {secret}, which does not exist");
         return new(
             url, SettingTable.RetentionS3Region.Text(configuration)!, bucket, prefix.Length > 0 ? prefix + "/" : "",
             Needed(configuration, SettingTable.RetentionS3KeyId), secret);
@@ -110,5 +111,5 @@ public sealed record ObjectStore(Uri Endpoint, string Region, string Bucket, str
 
     private static string Needed(IConfiguration configuration, Setting setting) =>
         setting.Text(configuration)
-        ?? throw new SettingException(setting.Variable, $"is missing: {SettingTable.RetentionArchive.Variable} names an S3 store");
+        ?? throw new SettingException(setting.Variable, $"is required when {SettingTable.RetentionArchive.Variable} is an S3 URL");
 }

@@ -33,9 +33,9 @@ internal sealed partial class RetentionSweeper(
 
     private readonly string _host = $"{Environment.MachineName}:{Guid.NewGuid():N}";
     private readonly Counter<long> _sessions = meter.CreateCounter<long>(
-        "retention_sessions_total", description: "Ended sessions that retention archived or removed something of, by what");
+        "retention_sessions_total", description: "Number of finished runs processed by retention, by what was archived or deleted");
     private readonly Counter<long> _failures = meter.CreateCounter<long>(
-        "retention_failures_total", description: "Sessions that could not be archived; nothing of them was removed");
+        "retention_failures_total", description: "Number of runs that could not be archived; none of their data was deleted");
 
     /// <summary>Looks for old sessions of all tenants once. False when another host does.</summary>
     public async Task<bool> Sweep(CancellationToken cancellationToken)
@@ -201,15 +201,15 @@ internal sealed partial class RetentionSweeper(
         public int Failures { get; set; }
     }
 
-    [LoggerMessage(5531, LogLevel.Error, "session {SessionId} was not archived; nothing of it is removed")]
+    [LoggerMessage(5531, LogLevel.Error, "Could not archive run {SessionId}; none of its data was deleted")]
     private partial void LogNotArchived(Exception error, SessionId sessionId);
 
-    [LoggerMessage(5533, LogLevel.Debug, "the grain of session {SessionId} could not be told that its events were removed; it ends by itself")]
+    [LoggerMessage(5533, LogLevel.Debug, "Could not notify the grain of run {SessionId} that its events were deleted; it will deactivate when idle")]
     private partial void LogNotForgotten(Exception error, SessionId sessionId);
 
-    [LoggerMessage(5622, LogLevel.Warning, "what an interrupted archiving left was not removed; the next sweep tries again")]
+    [LoggerMessage(5622, LogLevel.Warning, "Could not clean up after an interrupted archive operation; the next sweep will retry")]
     private partial void LogNotRemoved(Exception error);
 
-    [LoggerMessage(5532, LogLevel.Error, "looking for old sessions stopped early; the next sweep goes on")]
+    [LoggerMessage(5532, LogLevel.Error, "The retention sweep stopped early; the next sweep will continue")]
     private partial void LogStopped(Exception error);
 }

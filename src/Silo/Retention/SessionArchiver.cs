@@ -90,13 +90,17 @@ internal sealed partial class SessionArchiver(
         file.Position = 0;
         var check = BundleVerifier.Verify(file, keys.PublicKeys, []);
         if (check.Verdict != Verdict.Intact)
-            throw new IOException($"the evidence of session {head.Session.SessionId} does not hold: {string.Join("; ", check.Findings.Take(3))}");
+            throw new IOException($"the evidence for run {head.Session.SessionId} failed verification: {string.Join("; ", check.Findings.Take(3))}");
         file.Position = 0;
         var sha256 = Convert.ToHexStringLower(await SHA256.HashDataAsync(file, cancellationToken));
         file.Position = 0;
         return sha256;
     }
 
-    [LoggerMessage(5621, LogLevel.Warning, "the archive does not let go of {Location}, which belongs to no run: archiving it was interrupted")]
+    [LoggerMessage(
+        5621,
+        LogLevel.Warning,
+        "Could not delete {Location} from the archive. It was left by an interrupted archive operation and belongs to no run"
+    )]
     private partial void LogKept(string location);
 }

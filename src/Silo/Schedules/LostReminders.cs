@@ -47,9 +47,9 @@ internal sealed partial class LostReminders(
         }
     }
 
-    [LoggerMessage(5571, LogLevel.Warning, "tenant {TenantId}: schedule {Name} had no reminder and gets a new one")]
+    [LoggerMessage(5571, LogLevel.Warning, "Tenant {TenantId}: recreating the missing reminder for schedule {Name}")]
     private partial void LogLost(string tenantId, string name);
 
-    [LoggerMessage(5572, LogLevel.Warning, "schedules without a reminder could not be woken; this is tried again")]
+    [LoggerMessage(5572, LogLevel.Warning, "Could not reactivate schedules with missing reminders; will retry")]
     private partial void LogNotWoken(Exception error);
 }

@@ -82,8 +82,7 @@ public sealed record ClusterSettings
             ? role
             : throw new SettingException(
                 SettingTable.ClusterRole.Variable,
-                $"is {SettingTable.ClusterRole.Text(configuration)}, "
-                    + $"so {SettingTable.ClusterMembership.Variable} must say where the others are: postgres or redis"
+                $"is {SettingTable.ClusterRole.Text(configuration)}, so {SettingTable.ClusterMembership.Variable} must be set to postgres or redis"
             );
     }
 
@@ -98,14 +97,16 @@ public sealed record ClusterSettings
                 ? null
                 : throw new SettingException(
                     SettingTable.ClusterAddress.Variable,
-                    $"is beyond this machine, so {string.Join(", ", settings.Select(s => s.Variable))} must name certificates; {SettingTable.PlainCluster.Variable}=true goes without, where the network itself is encrypted"
+                    $"is not a loopback address, so {string.Join(", ", settings.Select(s => s.Variable))} must be set. If the network is "
+                        + $"already encrypted, set {SettingTable.PlainCluster.Variable}=true instead"
                 );
         }
 
         for (var i = 0; i < files.Length; i++)
         {
-            if (files[i] is not { } file) throw new SettingException(settings[i].Variable, "is missing: certificate, key and CA come together");
-            if (!File.Exists(file)) throw new SettingException(settings[i].Variable, $"names {file}, which does not exist");
+            if (files[i] is not { } file)
+                throw new SettingException(settings[i].Variable, "is missing: the certificate, key and CA must be set together");
+            if (!File.Exists(file)) throw new SettingException(settings[i].Variable, $"refers to {file}, which does not exist");
         }
 
         return new ClusterTls(files[0]!, files[1]!, files[2]!);
@@ -120,8 +121,7 @@ public sealed record ClusterSettings
         if (membership != Membership.None && SettingTable.Database.Text(configuration) is null)
             throw new SettingException(
                 SettingTable.ClusterMembership.Variable,
-                $"is {membership.WireName()}, "
-                    + $"so {SettingTable.Database.Variable} must name the database that the silos share"
+                $"is {membership.WireName()}, so {SettingTable.Database.Variable} must be set to the database that the silos share"
             );
         if (membership == Membership.Redis && SettingTable.ClusterRedis.Text(configuration) is null)
             throw new SettingException(

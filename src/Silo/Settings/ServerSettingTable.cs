@@ -8,29 +8,31 @@ public static class ServerSettingTable
 {
 #pragma warning disable CS1591 // Each setting contains its own description.
     public static readonly Setting Data = new("DATA", DataDirectory.DefaultName, "a path",
-        "The data directory: private PostgreSQL, keys, journals, dev.json.");
-    public static readonly Setting Host = new("HOST", "", "1 to 64 small letters, digits and -",
-        "Name of this process: its log is NAME.log, its dev.json dev-NAME.json. "
-            + "Default: api, in a cluster the machine's name; cavra-silo: silo-MACHINE.");
-    public static readonly Setting<IPAddress> ApiAddress = Setting.Address("API_ADDRESS", "an IP address of this machine; 0.0.0.0 for all of them",
-        "Where the API listens, with plain HTTP. For other machines use a proxy that ends TLS, and your own issuer (CAVRA_JWKS).");
+        "Data directory for the built-in PostgreSQL database, keys, journals and dev.json.");
+    public static readonly Setting Host = new("HOST", "", "1 to 64 lowercase letters, digits and hyphens",
+        "Name of this process, used in the file names NAME.log and dev-NAME.json. Default: api, the machine name in a "
+            + "cluster, or silo-MACHINE for cavra-silo.");
+    public static readonly Setting<IPAddress> ApiAddress = Setting.Address(
+        "API_ADDRESS", "an IP address of this machine, or 0.0.0.0 for all interfaces",
+        "Address that the API listens on (plain HTTP). For remote access, use a TLS-terminating proxy and your own identity provider (CAVRA_JWKS).");
     public static readonly Setting<int> ApiPort = Setting.Number("API_PORT", 8080, 0, 65535,
-        "Port of the API, or of a silo's health checks and metrics; 0 takes a free one, which dev.json names.");
+        "Port for the API, or for a silo's health checks and metrics. 0 selects a free port and writes it to dev.json.");
     public static readonly Setting AgentCertificate = new("AGENT_TLS:CERT", "", "a path",
-        "PEM of the certificate that workers see on the agent port and the gateway. Default: the installation's own CA signs one at each start.");
-    public static readonly Setting AgentKey = new("AGENT_TLS:KEY", "", "a path", "PEM of its private key.");
+        "Server certificate (PEM) presented to workers on the agent port and the gateway. Default: issued by the built-in CA at each start.");
+    public static readonly Setting AgentKey = new(
+        "AGENT_TLS:KEY", "", "a path", "Private key (PEM) for the server certificate presented to workers.");
     public static readonly Setting AgentAuthority = new("AGENT_TLS:CA", "", "a path",
-        "PEM of the CA that signs workers' certificates (docs/guides/workers.md), instead of the installation's own.");
-    public static readonly Setting AgentNames = new("AGENT_TLS:NAMES", "", "host names and addresses, separated by commas",
-        "Further names in that certificate, when the installation's own CA signs it.");
+        "CA certificate (PEM) that signs worker certificates (docs/guides/workers.md). Default: the built-in CA.");
+    public static readonly Setting AgentNames = new("AGENT_TLS:NAMES", "", "a comma-separated list of hostnames and IP addresses",
+        "Additional subject alternative names for the server certificate that the built-in CA issues.");
     public static readonly Setting MetricsAddress = new("METRICS_ADDRESS", "", "an address and port such as 127.0.0.1:9464",
-        "Serves /metrics here instead.");
+        "Serve /metrics on this address instead of the API port.");
     public static readonly Setting ClockOffset = new("CLOCK_OFFSET", "0s", "a duration such as 90s, +3h or -00:10:00",
-        "Shifts the clock, for tests; development issuer only.");
+        "Clock offset for testing. Only allowed with the development identity provider.");
     public static readonly Setting RedactionPatterns = new("REDACTION:PATTERNS", "", "a path",
-        "File of further patterns to mask in output (docs/reference/redaction.md). Also for workers.");
+        "File with additional patterns to mask in output (docs/reference/redaction.md). Also applies to workers.");
     public static readonly Setting Jwks = new("JWKS", "", "a file or URL",
-        "Keys of the JWT issuer. Default: the data directory's development issuer. Set it on silos too.");
+        "The identity provider's JWT signing keys. Set it on silos too. Default: the development identity provider in the data directory.");
 #pragma warning restore CS1591
 
     /// <summary>All settings of this table.</summary>

@@ -103,7 +103,7 @@ public sealed record SiloSettings
         return settings is { Cluster.Role: ClusterRole.Silo, Notifications.PublicUrl: null } && settings.Notifications.Told.Any()
             ? throw new SettingException(
                 SettingTable.PublicUrl.Variable,
-                "is missing: this silo sends notifications, and their links must lead to an API host"
+                "is required: this silo sends notifications, and their links must point to an API host"
             )
             : settings;
     }
@@ -111,7 +111,7 @@ public sealed record SiloSettings
     private static string? ReadEvidenceKey(IConfiguration configuration) =>
         SettingTable.EvidenceKey.Text(configuration) is not { } file || File.Exists(file)
             ? SettingTable.EvidenceKey.Text(configuration)
-            : throw new SettingException(SettingTable.EvidenceKey.Variable, $"names {file}, which does not exist");
+            : throw new SettingException(SettingTable.EvidenceKey.Variable, $"refers to {file}, which does not exist");
 
     private static Policies.OpaSettings? ReadOpa(IConfiguration configuration)
     {
@@ -160,7 +160,8 @@ public sealed record SiloSettings
             ? timing
             : throw new SettingException(
                 SettingTable.OfflineAfter.Variable,
-                $"must be longer than {SettingTable.Heartbeat.Variable} ({timing.Heartbeat}), or every worker would go offline between two heartbeats"
+                $"must be longer than {SettingTable.Heartbeat.Variable} ({timing.Heartbeat}); otherwise workers would "
+                    + "be marked offline between heartbeats"
             );
     }
 
@@ -170,7 +171,8 @@ public sealed record SiloSettings
         foreach (var child in configuration.GetSection("FeatureFlags").GetChildren())
         {
             if (!values.ContainsKey(child.Key))
-                throw new SettingException($"FeatureFlags:{child.Key}", $"is no feature flag; there are {string.Join(", ", values.Keys)}");
+                throw new SettingException(
+                    $"FeatureFlags:{child.Key}", $"is not a known feature flag. Available flags: {string.Join(", ", values.Keys)}");
             values = values.SetItem(
                 child.Key,
                 bool.TryParse(child.Value, out var on) ? on : throw new SettingException($"FeatureFlags:{child.Key}", "must be true or false")
@@ -190,7 +192,7 @@ public sealed record SiloSettings
                 {
                     var (name, tenant) = (child["name"], child["tenant"]);
                     if (string.IsNullOrWhiteSpace(name) || string.IsNullOrWhiteSpace(tenant))
-                        throw new SettingException(child.Path, "needs name and tenant");
+                        throw new SettingException(child.Path, "requires name and tenant");
                     return (
                         new TenantId(tenant),
                         new Subject(name, [.. child.GetSection("roles").GetChildren().Select(r => r.Value).OfType<string>()])

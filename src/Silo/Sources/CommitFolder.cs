@@ -34,12 +34,12 @@ internal sealed class CommitFolder(string root, RunbookSource source)
     public CommitContent Read(RepositoryCommit commit)
     {
         var folder = new DirectoryInfo(Path.Combine(root, source.Path));
-        if (!IsWithin(folder.FullName)) _problems.Add(new(source.Path, 1, 1, "It is no folder, or a link."));
+        if (!IsWithin(folder.FullName)) _problems.Add(new(source.Path, 1, 1, "The path must be a directory and must not be a symbolic link."));
         else foreach (var file in Files(folder)) Read(file);
         var (inventory, policy) = (Bytes(source.Inventory, HostFile.MaxBytes), Bytes(source.Policy, RunbookLoader.MaxBytes));
-        if (_text > MostText) _problems.Add(new(source.Path, 1, 1, $"The runbooks have {_text} bytes together; at most {MostText} are taken."));
+        if (_text > MostText) _problems.Add(new(source.Path, 1, 1, $"The runbooks total {_text} bytes, which exceeds the limit of {MostText}."));
         if (_archives.Values.Sum(a => (long)a.Length) is > MostArchives and var size)
-            _problems.Add(new(source.Path, 1, 1, $"The folders that go with runbooks have {size} bytes together; at most {MostArchives} are taken."));
+            _problems.Add(new(source.Path, 1, 1, $"The runbooks' folders total {size} bytes, which exceeds the limit of {MostArchives}."));
         var left = _others.Except([source.Inventory, source.Policy]).OfType<string>()
             .Where(o => !_folders.Any(f => o.StartsWith(f + "/", StringComparison.Ordinal))).Take(MostLeftOut);
         return new(commit, [.. _runbooks])
@@ -64,7 +64,7 @@ internal sealed class CommitFolder(string root, RunbookSource source)
             return bytes;
         }
 
-        _problems.Add(new(path, 1, 1, $"It is no file, a link, or larger than {most} bytes."));
+        _problems.Add(new(path, 1, 1, $"The path must be a regular file of at most {most} bytes, not a symbolic link."));
         return null;
     }
 
@@ -114,7 +114,7 @@ internal sealed class CommitFolder(string root, RunbookSource source)
             var full = Path.GetFullPath(named, file.DirectoryName!);
             try
             {
-                if (!IsWithin(full)) throw new IOException("it is no folder of the source, or a link leads there.");
+                if (!IsWithin(full)) throw new IOException("the path is not a directory in the repository, or it contains a symbolic link.");
                 var archive = PackedFolder.Pack(full, InputFile.MaxBytes);
                 packed[named] = Convert.ToHexStringLower(SHA256.HashData(archive));
                 _archives[packed[named]] = archive;

@@ -31,7 +31,7 @@ internal sealed class CommitSignature(string home, string signers)
         {
             throw new SourceException(
                 "commit_unsigned",
-                $"Commit {commit.Id[..RunbookOrigin.ShortHash]} is not signed by any of the source's signers: {e.Message}",
+                $"Commit {commit.Id[..RunbookOrigin.ShortHash]} is not signed by any of the repository's trusted signers: {e.Message}",
                 commit);
         }
     }

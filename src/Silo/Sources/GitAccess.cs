@@ -76,9 +76,11 @@ internal sealed class GitAccess : IDisposable
         RunbookSource source, string id, ICredentialStore credentials, SealedValues values, CancellationToken cancellationToken)
     {
         var known = (await credentials.Find(source.Tenant, id, cancellationToken)).OrderByDescending(c => c.Scope).FirstOrDefault()
-            ?? throw new SourceException("unknown_credential", $"There is no credential {id} any more.");
+            ?? throw new SourceException("unknown_credential", $"Credential {id} no longer exists.");
         if (known.Source != CredentialSource.Local)
-            throw new SourceException("credential_error", $"The credential {id} is kept in Vault, which only workers read; keep this one here.");
+            throw new SourceException(
+                "credential_error",
+                $"Credential {id} is stored in Vault, which only workers can read. Store repository credentials in Cavra instead.");
         try
         {
             return await values.Open(SealedName.OfCredential(source.Tenant.Value, id, known.Scope.WireName(), known.Version), cancellationToken);

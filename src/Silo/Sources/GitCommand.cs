@@ -73,7 +73,7 @@ internal sealed class GitCommand(string home)
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new SourceException("repository_unreachable", $"git took longer than {Longest.TotalMinutes:0} minutes.");
+            throw new SourceException("repository_unreachable", $"git timed out after {Longest.TotalMinutes:0} minutes.");
         }
         finally
         {
@@ -89,7 +89,7 @@ internal sealed class GitCommand(string home)
         }
         catch (Win32Exception e)
         {
-            throw new SourceException("git_missing", $"This host cannot run {start.FileName}: {e.Message}. Install git and an OpenSSH client.");
+            throw new SourceException("git_missing", $"This server cannot run {start.FileName}: {e.Message}. Install git and an OpenSSH client.");
         }
     }
 
@@ -139,7 +139,7 @@ internal sealed class GitCommand(string home)
         while (await stream.ReadAsync(buffer, cancellationToken) is > 0 and var count)
         {
             if (bytes.Length + count > MaxOutput)
-                throw new SourceException("repository_too_large", "The repository has too many files; name a smaller folder.");
+                throw new SourceException("repository_too_large", "The repository has too many files. Specify a smaller folder.");
             await bytes.WriteAsync(buffer.AsMemory(0, count), cancellationToken);
         }
 
@@ -159,12 +159,13 @@ internal sealed class GitCommand(string home)
     {
         const int MostLines = 3;
         const int MostLetters = 300;
-        if (errors.Contains("Host key verification failed", StringComparison.Ordinal)) return "The server showed none of the source's host keys.";
+        if (errors.Contains("Host key verification failed", StringComparison.Ordinal))
+            return "The Git server's host key does not match any of the host keys configured for this repository.";
         // What follows it is no more than advice.
         var told = errors.Split("\nPlease make sure you have the correct access rights")[0];
         var lines = told.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
             .Where(l => !l.StartsWith("warning:", StringComparison.Ordinal)).TakeLast(MostLines);
         var text = new string([.. string.Join(' ', lines).Where(c => !char.IsControl(c)).Take(MostLetters)]);
-        return text.Length == 0 ? $"git ended with {exitCode}." : text;
+        return text.Length == 0 ? $"git exited with code {exitCode}." : text;
     }
 }

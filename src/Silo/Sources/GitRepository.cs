@@ -40,9 +40,9 @@ internal sealed class GitRepository(SiloSettings settings, SiloPlace place, ICre
         string[] within = folder.Length == 0 ? [] : [folder, .. new[] { source.Inventory, source.Policy }.OfType<string>()];
         var names = (await Run(["ls-tree", "-r", "-z", "--name-only", commit.Id, "--", .. within])).Split('\0');
         if (Array.Find(within, w => !names.Any(n => n == w || n.StartsWith(w + "/", StringComparison.Ordinal))) is { } missing)
-            throw new SourceException("folder_missing", $"Commit {Short(commit)} has no {missing}.", commit);
+            throw new SourceException("folder_missing", $"Commit {Short(commit)} does not contain {missing}.", commit);
         if (names.Length > MostFiles)
-            throw new SourceException("repository_too_large", $"The source has more than {MostFiles} files; name a smaller folder.", commit);
+            throw new SourceException("repository_too_large", $"The repository has more than {MostFiles} files. Specify a smaller folder.", commit);
         var work = Path.Combine(home, "work");
         try
         {
@@ -92,7 +92,7 @@ internal sealed class GitRepository(SiloSettings settings, SiloPlace place, ICre
             if ((found.GetValueOrDefault(name + "^{}") ?? found.GetValueOrDefault(name)) is { } commit) return (commit, name);
         }
 
-        throw new SourceException("ref_missing", $"The repository has no branch and no tag {source.Ref}.");
+        throw new SourceException("ref_missing", $"The repository has no branch or tag named {source.Ref}.");
     }
 
     /// <summary>Fetches what is new since the last time; all of the newest commit where that is not possible.</summary>

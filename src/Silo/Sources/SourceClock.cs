@@ -58,6 +58,6 @@ internal sealed partial class SourceClock(
         }
     }
 
-    [LoggerMessage(2614, LogLevel.Warning, "source {Source} could not be looked at; it is tried again")]
+    [LoggerMessage(2614, LogLevel.Warning, "Could not sync repository {Source}; will retry")]
     private partial void LogFailed(Exception error, string source);
 }

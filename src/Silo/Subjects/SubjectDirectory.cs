@@ -102,7 +102,7 @@ internal sealed partial class SubjectDirectory(
         if (changed) Interlocked.Increment(ref _version);
     }
 
-    [LoggerMessage(2231, LogLevel.Warning, "a subject that was seen could not be stored; it is noted again with its next request")]
+    [LoggerMessage(2231, LogLevel.Warning, "Could not save a user to the directory; will retry on the user's next request")]
     private partial void LogNotKept(Exception error);
 }
 

@@ -23,10 +23,11 @@ public sealed record AgentTls(string Certificate, string Key, string Authority)
         var given = settings.Where(s => s.Text(configuration) is not null).ToList();
         if (given.Count == 0) return null;
         if (settings.Except(given).FirstOrDefault() is { } missing)
-            throw new SettingException(missing.Variable, $"is missing: {given[0].Variable} is set, and certificate, key and CA come together");
+            throw new SettingException(
+                missing.Variable, $"is missing: {given[0].Variable} is set, and the certificate, key and CA must be set together");
         var paths = settings.Select(s => Path.GetFullPath(s.Text(configuration)!, currentDirectory)).ToArray();
         for (var i = 0; i < paths.Length; i++)
-            if (!File.Exists(paths[i])) throw new SettingException(settings[i].Variable, $"names {paths[i]}, which does not exist");
+            if (!File.Exists(paths[i])) throw new SettingException(settings[i].Variable, $"refers to {paths[i]}, which does not exist");
         return new AgentTls(paths[0], paths[1], paths[2]);
     }
 

@@ -29,9 +29,9 @@ public sealed partial class CertificateWatch : IWorkerCertificateWatch
         (_files, _log, _issued) = ([.. files], log, issued);
         foreach (var file in _files) file.Tell = Tell;
         meter.CreateObservableGauge("certificate_expires_in_seconds", () => Measure(c => (c.NotAfter - DateTime.Now).TotalSeconds),
-            description: "Time until a certificate ends: agent_port, cluster, or a worker's id");
+            description: "Time until a certificate expires, by certificate (agent_port, cluster or a worker ID)");
         meter.CreateObservableGauge("certificate_lifetime_seconds", () => Measure(c => (c.NotAfter - c.NotBefore).TotalSeconds),
-            description: "How long that certificate is good in all");
+            description: "Total validity period of a certificate");
     }
 
     /// <inheritdoc/>

@@ -89,7 +89,7 @@ internal sealed partial class WorkerAdmission(
         context.Abort();
     }
 
-    [LoggerMessage(9304, LogLevel.Warning, "Closed the connection of worker {WorkerId} from {Address}: it did not send a valid, unused client id")]
+    [LoggerMessage(9304, LogLevel.Warning, "Closed the connection of worker {WorkerId} from {Address}: it did not send a valid, unused client ID")]
     private partial void LogInvalidPreamble(string workerId, string? address);
 
     [LoggerMessage(9305, LogLevel.Warning, "Closed the connection of worker {WorkerId}: its certificate has expired or its CA is no longer trusted")]

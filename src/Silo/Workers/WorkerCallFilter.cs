@@ -18,7 +18,7 @@ internal sealed partial class WorkerCallFilter(WorkerConnections connections, IL
         var called = context.InterfaceMethod.DeclaringType;
         if (called == typeof(IWorkerEndpoint) || called?.FullName == ManifestInterface) return context.Invoke();
         LogRejected(connections.Find(source)?.Identity.Worker.Value ?? source.ToString(), context.InterfaceName, context.MethodName);
-        throw new UnauthorizedAccessException($"A worker may not call {context.InterfaceName}.");
+        throw new UnauthorizedAccessException($"Workers are not allowed to call {context.InterfaceName}.");
     }
 
     [LoggerMessage(9303, LogLevel.Error, "Rejected a call from worker {WorkerId} to {Interface}.{Method}. The worker may be compromised")]

@@ -90,7 +90,8 @@ internal sealed partial class WorkerEndpointGrain(
         });
 
     public Task<EndpointReply<byte[]>> LoadFileAsync(SessionId session, string sha256) =>
-        ServeAsync<byte[]>(sha256 is not null && InputFile.IsDigest(sha256) ? null : "sha256 must be a SHA-256 in lower-case hex", async worker =>
+        ServeAsync<byte[]>(
+            sha256 is not null && InputFile.IsDigest(sha256) ? null : "sha256 must be a SHA-256 digest in lowercase hex", async worker =>
             await files.Load(worker.Client, session, sha256!, worker.Closed) is { } content
                 ? new(content)
                 : new(null, Refusal.Of("not_found", "The run is not assigned to this worker, or has no such file.")));
@@ -111,7 +112,7 @@ internal sealed partial class WorkerEndpointGrain(
 
     public Task<EndpointReply<bool>> DrainAsync() => ServeAsync<bool>(null, async worker => await worker.Client.Port.View() is null
         ? new(false, NotRegistered)
-        : new(true, (await worker.Client.Port.Drain(worker.Identity.Actor, "asked by the worker")).Refusal));
+        : new(true, (await worker.Client.Port.Drain(worker.Identity.Actor, "requested by the worker")).Refusal));
 
     public Task<EndpointReply<bool>> UnregisterAsync() => ServeAsync<bool>(null, async worker =>
     {
@@ -146,7 +147,7 @@ internal sealed partial class WorkerEndpointGrain(
         if (Caller.Value is not { } worker)
             return new(default, Refusal.Of("unreachable", "The call did not come from a worker that is connected to this silo."));
         if (this.GetPrimaryKeyString() != worker.Identity.Worker.Value)
-            return new(default, Refusal.Of("worker_mismatch", $"The certificate is that of worker '{worker.Identity.Worker}'."));
+            return new(default, Refusal.Of("worker_mismatch", $"The certificate belongs to worker '{worker.Identity.Worker}'."));
         if (invalidField is not null) return new(default, Refusal.Of("validation_failed", invalidField));
         try
         {
@@ -161,7 +162,7 @@ internal sealed partial class WorkerEndpointGrain(
         catch (Exception e)
         {
             LogCallFailed(e, worker.Identity.Worker.Value);
-            return new(default, Refusal.Of("internal_error", "The call failed. The silo's log has the details."));
+            return new(default, Refusal.Of("internal_error", "The call failed. See the silo's log for details."));
         }
     }
 

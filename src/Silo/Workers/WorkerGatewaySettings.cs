@@ -18,12 +18,12 @@ public sealed record WorkerGatewaySettings(AgentTls? Tls, IPAddress Address, Imm
         if (!SettingTable.AcceptWorkers.Value(configuration) || cluster.Role is not (ClusterRole.Both or ClusterRole.Silo)) return null;
         if (!cluster.IsShared)
             throw new SettingException(
-                SettingTable.AcceptWorkers.Variable, $"needs a cluster: set {SettingTable.ClusterMembership.Variable} to postgres or redis");
+                SettingTable.AcceptWorkers.Variable, $"requires a cluster: set {SettingTable.ClusterMembership.Variable} to postgres or redis");
         if (cluster.Tls is null)
             throw new SettingException(
                 SettingTable.AcceptWorkers.Variable,
-                $"needs TLS between the servers, because a plain gateway trusts every client: set {SettingTable.ClusterCertificate.Variable}, "
-                    + $"{SettingTable.ClusterKey.Variable} and {SettingTable.ClusterAuthority.Variable}");
+                "requires TLS between servers, because a gateway without TLS trusts every client: set "
+                    + $"{SettingTable.ClusterCertificate.Variable}, {SettingTable.ClusterKey.Variable} and {SettingTable.ClusterAuthority.Variable}");
         return new(AgentTls.Read(configuration, Environment.CurrentDirectory), cluster.Address, AgentTls.ReadNames(configuration));
     }
 }

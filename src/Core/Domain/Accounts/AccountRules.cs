@@ -50,33 +50,35 @@ public static class AccountRules
         if (!IsName(account.Name))
             yield return (
                 "name",
-                $"must be a lower-case letter or digit, then lower-case letters, digits, . _ -, at most {ServiceAccount.MaxName} characters"
+                "must start with a lowercase letter or digit, contain only lowercase letters, digits, '.', '_' and '-', and have "
+                    + $"at most {ServiceAccount.MaxName} characters"
             );
         // GET /api/v1/accounts/agents is another address.
-        else if (account.Name == "agents") yield return ("name", "must not be 'agents', which means all agents");
+        else if (account.Name == "agents") yield return ("name", "must not be 'agents', which is reserved for all AI agents");
         if (IsReserved(account.Owner)) yield return ("owner", "must be a person");
-        if (account.Roles.IsEmpty) yield return ("roles", $"must name one of {string.Join(", ", Roles)}");
+        if (account.Roles.IsEmpty) yield return ("roles", $"must include at least one of: {string.Join(", ", Roles)}");
         foreach (var role in account.Roles.Except(Roles))
             yield return (
                 "roles",
-                $"{HostSelector.Shown(role)} is not possible: an account may be {string.Join(" and ", Roles)}, and decides nothing"
+                $"{HostSelector.Shown(role)} is not allowed: a service account can only have the roles "
+                    + $"{string.Join(" and ", Roles)}, and cannot approve steps"
             );
         foreach (var runbook in account.Runbooks.Where(r => !IsPattern(r)))
-            yield return ("runbooks", $"'{HostSelector.Shown(runbook)}' is neither the id of a runbook nor the beginning of one such as rb-disk-*");
+            yield return ("runbooks", $"'{HostSelector.Shown(runbook)}' is not a runbook ID or a prefix pattern such as rb-disk-*");
         if (account.ExpiresAt <= now) yield return ("expires_at", "must be in the future");
     }
 
     /// <summary>Why nothing may be asked for by an account now; null when it may ask.</summary>
     public static Refusal? Standing(ServiceAccount account, AgentStop? stop, DateTimeOffset now)
     {
-        if (!account.Enabled) return Refusal.Of("account_disabled", $"The account {account.Name} is disabled: {account.DisabledReason}");
-        if (account.ExpiresAt <= now) return Refusal.Of("account_expired", $"The account {account.Name} has expired at {account.ExpiresAt:u}.");
+        if (!account.Enabled) return Refusal.Of("account_disabled", $"Service account {account.Name} is disabled: {account.DisabledReason}");
+        if (account.ExpiresAt <= now) return Refusal.Of("account_expired", $"Service account {account.Name} expired at {account.ExpiresAt:u}.");
         return account.Kind == AccountKind.Agent ? Stopped(stop) : null;
     }
 
     /// <summary>Why no AI agent of a tenant may ask now; null while they may.</summary>
     public static Refusal? Stopped(AgentStop? stop) =>
-        stop is null ? null : Refusal.Of("agents_stopped", $"All agents were stopped by {stop.By} at {stop.At:u}: {stop.Reason}");
+        stop is null ? null : Refusal.Of("agents_stopped", $"All AI agents were stopped by {stop.By} at {stop.At:u}: {stop.Reason}");
 
     /// <summary>Why an account may not act on runs of a runbook in an environment; null when it may. What is not known yet is not judged.</summary>
     public static Refusal? Scope(ServiceAccount account, string? runbook, TargetEnvironment? environment)
@@ -84,13 +86,14 @@ public static class AccountRules
         if (runbook is not null && !account.Runbooks.IsEmpty && !account.Runbooks.Any(p => Fits(p, runbook)))
             return Refusal.Of(
                 "account_scope",
-                $"The account {account.Name} may not run {runbook}. It may run: {string.Join(", ", account.Runbooks)}."
+                $"Service account {account.Name} is not allowed to run {runbook}. Allowed runbooks: {string.Join(", ", account.Runbooks)}."
             );
         return environment is not { } wanted || account.Environments.IsEmpty || account.Environments.Contains(wanted)
             ? null
             : Refusal.Of(
                 "account_scope",
-                $"The account {account.Name} may not act in {wanted.WireName()}. It may act in: {string.Join(", ", account.Environments.Select(e => e.WireName()))}."
+                $"Service account {account.Name} is not allowed in {wanted.WireName()}. Allowed environments: "
+                    + $"{string.Join(", ", account.Environments.Select(e => e.WireName()))}."
             );
     }
 

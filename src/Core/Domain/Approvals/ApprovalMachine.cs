@@ -27,7 +27,7 @@ internal static class ApprovalMachine
     {
         (null, ApprovalCommand.Open open) => new([new ApprovalEvent.Opened(open.Request), new ApprovalEvent.Notified()]),
         (not null, ApprovalCommand.Open) => new([]),
-        (null, ApprovalCommand.Vote) => new([], Refusal.Of("not_found", "There is no such approval.")),
+        (null, ApprovalCommand.Vote) => new([], Refusal.Of("not_found", "Approval not found.")),
         (not null, ApprovalCommand.Vote vote) => Vote(task, vote),
         (_, ApprovalCommand.Void voided) => IsOpen(task) ? new([new ApprovalEvent.Expired(Voided, voided.Reason, voided.Now)]) : new([]),
         (_, ApprovalCommand.Tick tick) => !IsOpen(task) ? new([])
@@ -73,7 +73,7 @@ internal static class ApprovalMachine
             : null;
     }
 
-    private static ApprovalEvent.Expired Breach(DateTimeOffset now) => new(Sla, "nobody decided in time", now);
+    private static ApprovalEvent.Expired Breach(DateTimeOffset now) => new(Sla, "the approval timed out", now);
 
     private static ApprovalDecision Vote(Approval task, ApprovalCommand.Vote command)
     {
@@ -94,20 +94,20 @@ internal static class ApprovalMachine
         var actor = ballot.Actor;
         var request = task.Request;
         if (actor.Tenant != request.Tenant)
-            return Refusal.Of("not_found", "There is no such approval.");
+            return Refusal.Of("not_found", "Approval not found.");
         if (actor.IsProgram)
-            return Refusal.Of("person_required", "A service account or an AI agent never decides, whatever roles it holds.");
+            return Refusal.Of("person_required", "Service accounts and AI agents cannot approve or reject steps, regardless of their roles.");
         if (Eligibility.IsRequester(task, actor))
-            return Refusal.Of("self_approval", "Who started the session may not decide on it.");
+            return Refusal.Of("self_approval", "You cannot approve or reject a run that you started.");
         if (ballot.ApproverRole is { } role && !actor.Holds(role))
-            return Refusal.Of("role_not_held", $"The token does not hold the role {role}.");
+            return Refusal.Of("role_not_held", $"Your token does not have the role {role}.");
         if (ballot.Digest is { } digest && !string.Equals(digest, request.Digest, StringComparison.OrdinalIgnoreCase))
-            return Refusal.Of("digest_mismatch", "What would run is not what was shown. Read the approval again.");
+            return Refusal.Of("digest_mismatch", "The steps have changed since you viewed this approval. Reload it and review them again.");
         if (Eligibility.HasVoted(task, actor))
-            return Refusal.Of("already_voted", "This person has voted on this approval already.");
+            return Refusal.Of("already_voted", "You have already voted on this approval.");
         return UnderBreakGlass(ballot) || Eligibility.Counts(task, actor, ballot.Approved)
             ? null
-            : Refusal.Of("not_eligible", $"This needs {request.Quorum}; {Eligibility.Progress(task)}. This vote would not count.");
+            : Refusal.Of("not_eligible", $"You are not an eligible approver. This approval requires {request.Quorum}; {Eligibility.Progress(task)}.");
     }
 
     private static ApprovalDecision Count(Approval task, ApprovalCommand.Vote command)
@@ -147,13 +147,14 @@ internal static class ApprovalMachine
         if (task.State is ApprovalState.Approved or ApprovalState.Rejected)
         {
             var last = task.Votes[^1];
-            return Refusal.Of("already_decided", $"{last.By} decided this already.")
+            return Refusal.Of("already_decided", $"{last.By} has already approved or rejected this request.")
                 .With("decided_by", last.By)
                 .With("decided_at", WireTime.Text(last.At));
         }
 
-        if (task.Reason != Sla) return Refusal.Of("not_awaiting_approval", "This approval was voided: what it covered changed or ended.");
-        var refusal = Refusal.Of("approval_expired", "Nobody decided in time. The successor can still be decided.");
+        if (task.Reason != Sla)
+            return Refusal.Of("not_awaiting_approval", "This approval is no longer valid because its steps have changed or ended.");
+        var refusal = Refusal.Of("approval_expired", "This approval has expired. Review the approval that replaced it.");
         return Successor(task) is { } successor ? refusal.With("successor", successor.Value) : refusal;
     }
 }

@@ -26,7 +26,7 @@ internal static class WorkerMatching
         ?? (
             worker.CurrentLoad - worker.Waiting < worker.MaxConcurrency
                 ? null
-                : new("full", Text($"holds {worker.CurrentLoad - worker.Waiting} of {worker.MaxConcurrency} sessions"))
+                : new("full", Text($"is at capacity ({worker.CurrentLoad - worker.Waiting} of {worker.MaxConcurrency} runs)"))
         );
 
     /// <summary>When a worker that only its recent past excludes may be chosen again; null when that is not so.</summary>
@@ -36,11 +36,11 @@ internal static class WorkerMatching
     private static UnmetRule? Belonging(WorkerView worker, DispatchRequest request)
     {
         if (!worker.Tenants.IsEmpty && !worker.Tenants.Contains(request.Tenant))
-            return new("tenant", "serves other tenants");
+            return new("tenant", "does not serve this tenant");
         if (request.InProcess && !worker.InProcess)
-            return new("engine", "the session runs on the engine inside the host");
+            return new("engine", "is not the server's built-in engine, which this run requires");
         return !request.InProcess && worker.InProcess
-            ? new("engine", "the engine inside the host takes only sessions started while worker orchestration is off")
+            ? new("engine", "is the server's built-in engine, which only accepts runs started while worker orchestration is off")
             : null;
     }
 
@@ -49,11 +49,11 @@ internal static class WorkerMatching
         var needs = request.Requirements;
         foreach (var capability in needs.Capabilities)
         {
-            if (!Has(worker, capability)) return new("capabilities", $"lacks {capability}");
+            if (!Has(worker, capability)) return new("capabilities", $"lacks the capability {capability}");
         }
 
         if (needs.NetworkSegment != "any" && worker.NetworkSegment != "any" && needs.NetworkSegment != worker.NetworkSegment)
-            return new("network_segment", $"is in {worker.NetworkSegment}, {needs.NetworkSegment} is needed");
+            return new("network_segment", $"is in network segment {worker.NetworkSegment}, but the run requires {needs.NetworkSegment}");
         if (!worker.Environments.Contains(request.Environment))
             return new("environment", $"does not serve {request.Environment.WireName()}");
 
@@ -61,7 +61,7 @@ internal static class WorkerMatching
         // made it part of environment and capabilities.
         return worker.Sandbox.IsEmpty || worker.Sandbox.Contains(request.SandboxProfile, StringComparer.Ordinal)
             ? null
-            : new("sandbox_profile", $"cannot provide {request.SandboxProfile}");
+            : new("sandbox_profile", $"does not support the sandbox profile {request.SandboxProfile}");
     }
 
     private static UnmetRule? Health(WorkerView worker, DateTimeOffset now)
@@ -70,16 +70,16 @@ internal static class WorkerMatching
         if (worker.State is WorkerState.Offline) return new("offline", worker.Reason ?? "no heartbeat");
         if (worker.State is WorkerState.Errored) return new("errored", worker.Reason ?? "reported a fault");
         return HealthyFrom(worker, now) is { } from
-            ? new("recently_unhealthy", Text($"was errored or offline until {worker.LastBadAt:HH:mm:ss}; used again from {from:HH:mm:ss} UTC"))
+            ? new("recently_unhealthy", Text($"was errored or offline until {worker.LastBadAt:HH:mm:ss}; eligible again at {from:HH:mm:ss} UTC"))
             : null;
     }
 
     private static UnmetRule? Reach(WorkerView worker, DispatchRequest request)
     {
-        if (worker.State is WorkerState.Draining) return new("draining", worker.Reason ?? "takes no new sessions");
-        if (worker.Transport is null) return new("no_channel", "no channel is open to the worker");
+        if (worker.State is WorkerState.Draining) return new("draining", worker.Reason ?? "is not accepting new runs");
+        if (worker.Transport is null) return new("no_channel", "is not connected");
         return request.Requirements.MaxLatencyMs is { } ceiling && worker.RoundTripMs is { } roundTrip && roundTrip > ceiling
-            ? new("latency", Text($"round trip {roundTrip} ms, at most {ceiling} ms allowed"))
+            ? new("latency", Text($"has a round-trip time of {roundTrip} ms (limit: {ceiling} ms)"))
             : null;
     }
 

@@ -26,7 +26,8 @@ internal sealed class AlertQueue
     internal IReadOnlyCollection<AlertEnd> NewEnds => _newEnds.Values;
 
     /// <summary>Why an alert may not start before others; null when none waits.</summary>
-    internal string? Limit => _count == 0 ? null : _count == 1 ? "another alert of the hook waits" : $"{_count} alerts of the hook wait before it";
+    internal string? Limit => _count == 0 ? null
+        : _count == 1 ? "another alert is queued for this webhook" : $"{_count} earlier alerts are queued for this webhook";
 
     internal bool IsFull => _count >= WaitingAlert.MaxWaiting;
 

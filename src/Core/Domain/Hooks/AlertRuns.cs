@@ -20,8 +20,8 @@ internal sealed class AlertRuns
     internal IReadOnlyCollection<HookRun> Changed => _changed.Values;
 
     /// <summary>Why nothing more may be started now; null when something may.</summary>
-    internal string? Limit => _started >= _startsPerMinute ? $"the hook has started {_started} runs within a minute, and may start {_startsPerMinute}"
-        : _live >= _liveRuns ? $"{_live} runs of the hook are live, and {_liveRuns} may be"
+    internal string? Limit => _started >= _startsPerMinute ? $"the webhook has started {_started} runs in the last minute (limit: {_startsPerMinute})"
+        : _live >= _liveRuns ? $"the webhook has {_live} active runs (limit: {_liveRuns})"
         : null;
 
     /// <summary>The live run of an alert, whenever it began; else the one that this firing of it has had.</summary>
@@ -61,6 +61,6 @@ internal sealed class StartAttempts
         if (minute != _minute) (_minute, _count) = (minute, 0);
         return _count++ < startsPerMinute * PerStart
             ? null
-            : $"{startsPerMinute * PerStart} starts were tried within a minute, and most were refused";
+            : $"the webhook tried to start {startsPerMinute * PerStart} runs in the last minute, and most were rejected";
     }
 }

@@ -26,7 +26,7 @@ internal static class OnCallScheduleReader
         var (source, zone) = (new OnCallSource(ReadName(fields), ReadTenant(fields)), ReadZone(fields));
         if (Array.FindAll(Kinds, k => fields.Find(k) is not null) is not [var kind])
         {
-            fields.Fail("it needs exactly one of rotation, shifts and pagerduty.");
+            fields.Fail("specify exactly one of rotation, shifts or pagerduty.");
             return null;
         }
 
@@ -68,7 +68,7 @@ internal static class OnCallScheduleReader
     private static OnCallRotation ReadRotation(OnCallFields fields, TimeZoneInfo zone)
     {
         var entries = fields.ReadList("rotation", MaxPeople);
-        if (entries is []) fields.Fail("rotation", "is empty. List the people in the order of their turns.");
+        if (entries is []) fields.Fail("rotation", "is empty. List the people in rotation order.");
         ImmutableArray<string> people = [.. (entries ?? []).Select((p, i) => fields.ReadText($"rotation entry {i + 1}", p, "ann") ?? "")];
         var start = fields.ReadTime("start") ?? default;
         if (start.Kind != DateTimeKind.Unspecified) fields.Fail("start", "must not have an offset. Write the local time and set zone.");
@@ -93,7 +93,7 @@ internal static class OnCallScheduleReader
         try
         {
             var shift = OnCallShift.Of(person, from, until, zone);
-            if (shift.Until <= shift.From) fields.Fail("until", "must be later than from: this shift ends before it begins.");
+            if (shift.Until <= shift.From) fields.Fail("until", "must be later than from: this shift ends before it starts.");
             return shift;
         }
         catch (ArgumentException)
@@ -114,7 +114,7 @@ internal static class OnCallScheduleReader
         {
             if (Uri.TryCreate(text, UriKind.Absolute, out var given) && (given.Scheme == "https" || (given.Scheme == "http" && given.IsLoopback)))
                 url = given;
-            else fields.Fail("url", "must be an https address, such as \"https://api.eu.pagerduty.com\".");
+            else fields.Fail("url", "must be an https URL, such as \"https://api.eu.pagerduty.com\".");
         }
 
         return new(id, tokenFile, url, ReadPeople(fields));
@@ -130,7 +130,7 @@ internal static class OnCallScheduleReader
         {
             if (fields.ReadText(entry.Name, "ann") is not { } subject) continue;
             if (people.TryGetValue(entry.Name.Trim(), out var other) && other != subject)
-                fields.Fail(entry.Name, $"conflicts with \"{other}\": e-mail addresses ignore case. Keep one entry.");
+                fields.Fail(entry.Name, $"conflicts with \"{other}\": email addresses are case-insensitive. Keep one entry.");
             people = people.SetItem(entry.Name.Trim(), subject);
         }
 

@@ -28,8 +28,8 @@ internal sealed partial class CronDates
     {
         var fields = FieldsOf(line);
         problem = fields.Length == 1 && line.Trim().StartsWith('@')
-            ? $"'{Shown(line)}' is no name of dates: use @hourly, @daily, @weekly, @monthly or @yearly"
-            : "must have 5 fields (minute, hour, day of month, month, day of week), or 6 with the second first";
+            ? $"'{Shown(line)}' is not a supported cron macro: use @hourly, @daily, @weekly, @monthly or @yearly"
+            : "must have 5 fields (minute, hour, day of month, month, day of week), or 6 with seconds first";
         if (fields.Length == 1 && line.Trim().StartsWith('@')) return Read(line.Trim(), CronFormat.Standard) is { } named ? new(named, null) : null;
         if (fields.Length is not (5 or 6)) return null;
         if (WrongField(fields) is { } wrong)
@@ -58,7 +58,8 @@ internal sealed partial class CronDates
         {
             var name = Names.ElementAtOrDefault(i - (fields.Length - 5)) ?? "second";
             if (Jenkins().IsMatch(fields[i]))
-                return $"has '{Shown(fields[i])}' as {name}: H is Jenkins' sign for any time; write a number, and spread the runs with jitter";
+                return $"has an invalid {name} '{Shown(fields[i])}': Jenkins' H syntax is not supported. Use a number, "
+                    + "and set jitter to spread the runs";
             var alone = Enumerable.Repeat("*", fields.Length).ToArray();
             alone[i] = fields[i];
             try
@@ -67,7 +68,7 @@ internal sealed partial class CronDates
             }
             catch (CronFormatException e)
             {
-                return $"has '{Shown(fields[i])}' as {name}: {e.Message}";
+                return $"has an invalid {name} '{Shown(fields[i])}': {e.Message}";
             }
         }
 

@@ -6,7 +6,7 @@ namespace Cavra.Actors.Domain.Schedules;
 /// </summary>
 public sealed record QuietPeriod
 {
-    private const string Form = "must be days, times or both: sat-sun, mon-fri 09:00-17:00, 22:00-06:00, 2026-12-24..2027-01-02";
+    private const string Form = "must specify days, times or both, such as sat-sun, mon-fri 09:00-17:00, 22:00-06:00 or 2026-12-24..2027-01-02";
     private static readonly ImmutableArray<string> DayNames = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"];
 
     private readonly ImmutableHashSet<DayOfWeek>? _weekdays;
@@ -30,7 +30,7 @@ public sealed record QuietPeriod
         if (Weekdays(parts[0]) is { } weekdays) return new(weekdays, null, from, to);
         if (Dates(parts[0]) is not { } dates) return null;
         if (dates.First <= dates.Last) return new(null, dates, from, to);
-        problem = $"'{Shown(text)}' ends before it begins";
+        problem = $"'{Shown(text)}' ends before it starts";
         return null;
     }
 

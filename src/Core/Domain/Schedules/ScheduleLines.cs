@@ -50,9 +50,9 @@ public static class ScheduleLines
         Code = d.Reason,
         Detail = d.Reason switch
         {
-            ScheduleHold.QuietHours => "In the quiet hours.",
+            ScheduleHold.QuietHours => "The run was due during quiet hours.",
             ScheduleHold.Paused => "The schedule was paused.",
-            _ => "It could not start in time: no host ran, or the database was away.",
+            _ => "The run could not start on time because the server or the database was unavailable.",
         },
     });
 
@@ -62,7 +62,7 @@ public static class ScheduleLines
         Outcome = ScheduleOutcome.HeldBack,
         DueAt = due,
         Code = ScheduleHold.Overlap,
-        Detail = $"Run {running} had not ended.",
+        Detail = $"Run {running} was still active.",
         SessionId = running,
     };
 
@@ -107,7 +107,7 @@ public static class ScheduleLines
 
     /// <summary>The reason of a pause that nobody asked for: what is wrong, and what to do.</summary>
     internal static string PauseReason(string objection) =>
-        $"{char.ToUpperInvariant(objection[0])}{objection[1..]}. Whoever resumes it becomes its owner.";
+        $"{char.ToUpperInvariant(objection[0])}{objection[1..]}. The user who resumes the schedule becomes its owner.";
 
     internal static OutboxRow PausedNotice(TenantId tenant, Schedule schedule, string objection) => new(
         NoticeTypes.SchedulePaused,

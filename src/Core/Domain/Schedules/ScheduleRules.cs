@@ -54,16 +54,16 @@ public static class ScheduleRules
         var times = Times(tenant, schedule, fail);
         if (schedule.MaxLateness is { } lateness)
         {
-            if (schedule.CatchUp == ScheduleCatchUp.Skip) fail("max_lateness", "is only for catch_up: once");
+            if (schedule.CatchUp == ScheduleCatchUp.Skip) fail("max_lateness", "applies only with catch_up: once");
             else if (!DurationText.TryParse(lateness, out var longest) || longest <= TimeSpan.Zero || longest > LongestLateness)
                 fail("max_lateness", $"must be a duration such as 2h, at most {LongestLateness.Days}d");
         }
 
         if (times is null) return null;
         var field = schedule.Cron is null ? "every" : "cron";
-        if (times.NextOfRule(now) is not { } first) fail(field, "never comes: there is no such date");
-        else if (IsTooOften(times, first)) fail(field, "must leave at least a minute between two dates");
-        else if (times.Next(now) is null) fail("quiet", "holds back every date of the schedule");
+        if (times.NextOfRule(now) is not { } first) fail(field, "never matches a date");
+        else if (IsTooOften(times, first)) fail(field, "must schedule runs at least one minute apart");
+        else if (times.Next(now) is null) fail("quiet", "excludes every run time of the schedule");
         else return times;
         return null;
     }
@@ -78,7 +78,7 @@ public static class ScheduleRules
             fail(field, message);
         }
 
-        if (schedule.Cron is null == schedule.Every is null) Fail("cron", "is required, or an interval in every; not both");
+        if (schedule.Cron is null == schedule.Every is null) Fail("cron", "is required unless every is set; specify exactly one of the two");
         // Without a word it is one that an earlier release stored, which read it so.
         var cron = schedule.Cron is { } line ? CronOf(line, schedule.CronDays ?? CronDays.Both, Fail) : null;
         var every = TimeSpan.Zero;

@@ -25,8 +25,8 @@ public sealed record SourceNews(SourceState State, AuditEntry Audit, IReadOnlyLi
     public static SourceNews Taken(
         RunbookSource source, SourceState state, TakenRunbooks taken, bool isRewritten, DateTimeOffset now)
     {
-        var detail = $"{state.Commit!.Id}: {taken.Stored.Length} stored, {taken.Retired.Length} retired"
-            + (isRewritten ? $"; the history was rewritten, {source.State?.Commit?.Id} is no longer a part of it" : "");
+        var detail = $"{state.Commit!.Id}: {taken.Stored.Length} saved, {taken.Retired.Length} archived"
+            + (isRewritten ? $"; the Git history was rewritten and no longer contains {source.State?.Commit?.Id}" : "");
         return new(state with { SourceVersion = source.Version, TakenAt = now }, Entry(source, "source.take", detail, now), []);
     }
 

@@ -18,14 +18,14 @@ internal static partial class WorkerMachine
         if (status.Silent)
             return ("offline", "no heartbeat");
         if (status.Faulty)
-            return ("errored", "the worker reported a fault of its own");
+            return ("errored", "the worker reported an internal fault");
         if (status.Draining)
             return ("draining", status.DrainReason!);
         if (status.Channel is null)
-            return ("no_channel", "no channel is open to the worker");
+            return ("no_channel", "the worker is not connected");
         return status.HasRoom || (returns && status.Held.Count < status.Registration!.MaxConcurrency + status.Registration.MaxWaiting)
             ? null
-            : ("full", string.Create(CultureInfo.InvariantCulture, $"holds {status.Load} of {status.Registration!.MaxConcurrency} sessions"));
+            : ("full", string.Create(CultureInfo.InvariantCulture, $"is at capacity ({status.Load} of {status.Registration!.MaxConcurrency} runs)"));
     }
 
     /// <summary>

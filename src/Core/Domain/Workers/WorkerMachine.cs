@@ -47,8 +47,8 @@ internal static partial class WorkerMachine
             if (!status.Silent || status.Held.Count > 0)
                 return WorkerDecision.Refused(
                     "worker_mismatch",
-                    "This worker id is registered with another certificate. Stop that worker and unregister it (cavra worker unregister), "
-                    + "or enrol under another name."
+                    "This worker ID is registered with a different certificate. Stop that worker and unregister it (cavra worker "
+                        + "unregister), or enroll under a different name."
                 );
         }
 
@@ -105,7 +105,7 @@ internal static partial class WorkerMachine
     {
         if (!status.Registered) return WorkerDecision.NoOp;
         if (status.Held.Keys.All(a => command.LetGo?.Contains(a) == true)) return WorkerDecision.Of(new WorkerEvent.Unregistered(command.Now));
-        var refusal = Refusal.Of("worker_has_sessions", $"The worker holds {status.Held.Count} session(s). Drain it and wait for them to end.");
+        var refusal = Refusal.Of("worker_has_sessions", $"The worker has {status.Held.Count} active run(s). Drain it and wait for them to finish.");
         return new(status is { Draining: true, LeaveAsked: false } && !command.IsRemoval ? [new WorkerEvent.LeaveWasAsked()] : [], refusal);
     }
 

@@ -98,10 +98,10 @@ internal static class WorkerProjection
     {
         { Registered: false } => "unregistered",
         { Silent: true } => string.Create(CultureInfo.InvariantCulture, $"no heartbeat for {timing.OfflineAfter.TotalSeconds:0.###} s"),
-        { Faulty: true } => "the worker reported a fault of its own",
+        { Faulty: true } => "the worker reported an internal fault",
         { Draining: true } => status.DrainReason,
         { Outdated: { } outdated } => outdated,
-        { Channel: null } => "no channel is open",
+        { Channel: null } => "not connected",
         _ => null,
     };
 }

@@ -118,9 +118,13 @@ internal sealed partial class DrillScheduleGrain(
         }
     }
 
-    [LoggerMessage(2501, LogLevel.Warning, "drill schedule {Name}: nobody was notified: {Reason}")]
+    [LoggerMessage(2501, LogLevel.Warning, "Drill schedule {Name}: no notification was sent: {Reason}")]
     private partial void LogNotNotified(string name, string reason);
 
-    [LoggerMessage(2502, LogLevel.Warning, "drill schedule {Name}: its reminder was not set; it notifies when it is stored or notified again")]
+    [LoggerMessage(
+        2502,
+        LogLevel.Warning,
+        "Drill schedule {Name}: could not set its reminder. Automatic notifications resume after it is next saved or notified"
+    )]
     private partial void LogNoReminder(Exception error, string name);
 }

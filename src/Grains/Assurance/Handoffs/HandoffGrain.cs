@@ -72,7 +72,7 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIds id
 
     public async Task<AssuranceReply> End(Actor actor, string? traceId)
     {
-        if (_state is null) return AssuranceReply.No("not_found", "There is no such handoff.");
+        if (_state is null) return AssuranceReply.No("not_found", "Handoff not found.");
         if (_state.EndedAt is null)
         {
             var ended = _state with { EndedAt = Now(), Checks = [.. (await Looked(_state.Checks)).Select(c => c with { NextRunAt = null })] };
@@ -154,7 +154,7 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIds id
             {
                 SessionState.Completed => HandoffRules.Judge(check with { Evidence = Ran(check.Evidence, session) }),
                 SessionState.Failed or SessionState.Cancelled or SessionState.Rollback =>
-                    check with { Status = "blocked", Detail = $"session {session.SessionId} did not complete" },
+                    check with { Status = "blocked", Detail = $"run {session.SessionId} did not complete" },
                 _ => check,
             });
         }
@@ -223,11 +223,12 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIds id
     private static ImmutableArray<string> Differences(PlanReply real) =>
         [
             .. real.Problems.Select(p => p.Detail),
-            .. real.Plan?.Gates.Where(g => !g.Automatic).Select(g => $"step {string.Join(", ", g.StepNumbers)} needs {g.Quorum}") ?? [],
+            .. real.Plan?.Gates.Where(g => !g.Automatic).Select(
+                g => $"step {string.Join(", ", g.StepNumbers)} requires approval from {g.Quorum}") ?? [],
             .. real.Plan?.Steps.SelectMany(s => s.Credentials)
                 .Select(c => c.Id)
                 .Distinct(StringComparer.Ordinal)
-                .Select(c => $"credential {c} is used")
+                .Select(c => $"uses credential {c}")
                 ?? [],
         ];
 
@@ -266,7 +267,7 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIds id
     [LoggerMessage(
         2521,
         LogLevel.Warning,
-        "handoff {Id}: the state of its checks could not be stored; sessions that began are found again by their tickets"
+        "Handoff {Id}: could not save the state of its checks. Runs that already started will be found by their tickets"
     )]
     private partial void LogNotSaved(string id);
 }

@@ -26,7 +26,7 @@ internal static class HandoffWorkers
         });
         if (explanation.Workers.FirstOrDefault(w => w.Fits || w.Rule == "full") is { } found) return (found.WorkerId.Value, null);
         return explanation.Workers is [var near, ..]
-            ? (null, $"No worker can take the check: {near.WorkerId} {near.Detail}.")
-            : (null, "There is no worker.");
+            ? (null, $"No worker can run the check. Closest match: {near.WorkerId} ({near.Detail}).")
+            : (null, "No worker is available.");
     }
 }

@@ -152,7 +152,7 @@ internal sealed partial class AuditWorkerGrain(
         if (!run.SelectedRetries.Contains(decision)) return WorkerRules.Skipped(decision, "approval_pending");
         var delivery = GrainFactory.GetGrain<IAuditDelivery>(AssuranceKey.Of(Tenant, decision.DeliveryId));
         var reply = await delivery.Retry(command.Request, decision.Provider, decision.RetryCount, command.Order);
-        if (reply.Json is null) throw new InvalidOperationException($"the retry of {decision.DeliveryId} could not be stored");
+        if (reply.Json is null) throw new InvalidOperationException($"Could not save the retry of {decision.DeliveryId}.");
         var result = JsonNode.Parse(reply.Json)!.AsObject();
         result["decision"] = AssuranceJson.Node(decision);
         return result;
@@ -243,12 +243,12 @@ internal sealed partial class AuditWorkerGrain(
         }
     }
 
-    [LoggerMessage(2511, LogLevel.Error, "audit worker run {RunId} failed")]
+    [LoggerMessage(2511, LogLevel.Error, "Audit worker run {RunId} failed")]
     private partial void LogRunFailed(Exception error, string runId);
 
-    [LoggerMessage(2512, LogLevel.Warning, "audit worker of {TenantId}: its schedule's run was refused: {Reason}")]
+    [LoggerMessage(2512, LogLevel.Warning, "Audit worker for tenant {TenantId}: the scheduled run was rejected: {Reason}")]
     private partial void LogTickRefused(string tenantId, string reason);
 
-    [LoggerMessage(2513, LogLevel.Warning, "audit worker of {TenantId}: its reminder was not changed")]
+    [LoggerMessage(2513, LogLevel.Warning, "Audit worker for tenant {TenantId}: could not update its reminder")]
     private partial void LogNoReminder(Exception error, string tenantId);
 }

@@ -28,34 +28,34 @@ internal sealed class SessionMetrics
     {
         _moves = meter.CreateCounter<long>(
             "session_state_transitions_total",
-            description: "Moves of sessions from one state to another; the first is from none"
+            description: "Number of run state transitions; a run's first transition has from=none"
         );
-        _starts = meter.CreateCounter<long>("session_starts_total", description: "Sessions that were started, by what asked for them");
-        _ends = meter.CreateCounter<long>("sessions_ended_total", description: "Ended sessions by reason; completed for those that ended well");
+        _starts = meter.CreateCounter<long>("session_starts_total", description: "Number of runs started, by trigger");
+        _ends = meter.CreateCounter<long>("sessions_ended_total", description: "Number of finished runs, by reason (completed for successful runs)");
         _assignments = meter.CreateCounter<long>(
             "worker_assignments_total",
-            description: "Assignments that began, became active or ended, by worker"
+            description: "Number of assignments that started, became active or ended, by worker"
         );
         _violations = meter.CreateCounter<long>(
             "sandbox_policy_violations_total",
-            description: "Commands that policy, digest or sandbox kept from running, by rule"
+            description: "Number of commands blocked by policy, a digest mismatch or the sandbox, by rule"
         );
         _assigning = Seconds(
             meter,
             "session_assignment_duration_seconds",
-            "From a session's creation to a worker that is ready for it",
+            "Time from run creation until a worker is ready",
             [0.01, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 1800]
         );
         _steps = Seconds(
             meter,
             "execution_step_duration_seconds",
-            "Run time of steps, by environment and the capabilities that their runbook needs",
+            "Step duration, by environment and the capabilities that the runbook requires",
             [0.01, 0.05, 0.1, 0.5, 1, 5, 10, 30, 60, 300, 900, 3600]
         );
         _waits = Seconds(
             meter,
             "approval_wait_duration_seconds",
-            "From the question to the people's decision, escalations included",
+            "Time from approval request to approval or rejection, including escalations",
             [1, 5, 15, 30, 60, 120, 300, 600, 1200, 1800, 3600, 14400]
         );
         Begin();

@@ -25,6 +25,6 @@ internal sealed partial class SessionTelemetry(Meter meter, ILogger<SessionTelem
         }
     }
 
-    [LoggerMessage(2011, LogLevel.Error, "session {SessionId}: metrics, log line or span of a commit failed")]
+    [LoggerMessage(2011, LogLevel.Error, "Run {SessionId}: could not record metrics, logs or traces for a commit")]
     private partial void LogFailed(Exception error, long sessionId);
 }

@@ -12,5 +12,5 @@ internal static class DataDisk
     public static Task Check(string folder) =>
         new DriveInfo(folder).AvailableFreeSpace >= LeastBytes
             ? Task.CompletedTask
-            : throw new NotReadyException("the disk of the data directory is full");
+            : throw new NotReadyException("the data directory's disk is full");
 }

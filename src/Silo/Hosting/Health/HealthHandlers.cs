@@ -22,7 +22,7 @@ public sealed class HealthHandlers(Readiness readiness, MetricRegistry metrics, 
         foreach (var (name, failure) in results) checks[name] = failure ?? "ok";
         // Invalid policy data does not fail readiness: the last valid data stays in use. This response is public, so details go to the log.
         var isPolicyStale = policy.Current is not null && policy.Problem is not null;
-        checks["policy"] = isPolicyStale ? "the newest policy data cannot be used; the last good ones are in force" : "ok";
+        checks["policy"] = isPolicyStale ? "the latest policy is invalid; the last valid policy remains active" : "ok";
 
         var failures = string.Join("; ", results.Where(result => result.Failure is not null).Select(result => $"{result.Name}: {result.Failure}"));
         if (failures.Length == 0)
@@ -31,7 +31,7 @@ public sealed class HealthHandlers(Readiness readiness, MetricRegistry metrics, 
             return;
         }
 
-        var problem = CreateProblem(StatusCodes.Status503ServiceUnavailable, "unavailable", "Not available for the moment", failures, traceId);
+        var problem = CreateProblem(StatusCodes.Status503ServiceUnavailable, "unavailable", "Service unavailable", failures, traceId);
         problem["checks"] = checks;
         context.Response.Headers.RetryAfter = "2";
         await WriteJsonAsync(context, StatusCodes.Status503ServiceUnavailable, problem);

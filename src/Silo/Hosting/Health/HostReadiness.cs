@@ -18,7 +18,7 @@ internal static class HostReadiness
     {
         // The port answers before dev.json is written: a client that comes in between would find no API.
         services.AddSingleton(s => new ReadinessProbe("start", _ =>
-            s.GetRequiredService<HostListening>().Since.IsCompleted ? Task.CompletedTask : throw new NotReadyException("the host is starting")));
+            s.GetRequiredService<HostListening>().Since.IsCompleted ? Task.CompletedTask : throw new NotReadyException("the server is starting")));
         services.AddSingleton(s => new ReadinessProbe("database", async cancellationToken =>
         {
             await s.GetRequiredService<ISessionReader>().LiveSession(Tenant, "none", cancellationToken);

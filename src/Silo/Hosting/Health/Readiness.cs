@@ -28,7 +28,7 @@ public sealed class Readiness(IEnumerable<ReadinessProbe> probes, TimeProvider t
         }
         catch (OperationCanceledException)
         {
-            return (probe.Name, "no answer within 2 s");
+            return (probe.Name, "timed out after 2 s");
         }
         catch (NotReadyException e)
         {

@@ -15,29 +15,29 @@ public sealed class ServerMetrics
     /// <summary>Registers the instruments with the process's meter.</summary>
     public ServerMetrics(Meter meter, PolicyDataSource policy, SteadyTimeProvider clock, IPolicyJudge? judge = null)
     {
-        _responses = meter.CreateCounter<long>("http_requests_total", description: "Answered requests by status");
+        _responses = meter.CreateCounter<long>("http_requests_total", description: "Number of HTTP requests, by response status");
         _durations = meter.CreateHistogram(
             "http_request_duration_seconds",
             "s",
-            "Time to answer a request; sockets and waits that the client asked for are not counted",
+            "HTTP request duration, excluding WebSockets and long polling",
             advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10] }
         );
         meter.CreateObservableGauge(
             "policy_data_stale",
             () => policy.Current is not null && policy.Problem is not null ? 1 : 0,
-            description: "1 while the newest policy data cannot be used and older ones are in force"
+            description: "1 if the latest policy is invalid and an earlier policy is still active"
         );
         meter.CreateObservableCounter(
             "policy_opa_failures_total",
             () => judge?.Failures ?? 0,
-            description: "Questions to the policy service without a usable answer, each a denial"
+            description: "Number of failed OPA queries; each one denies the step"
         );
         meter.CreateObservableGauge(
             "clock_behind_wall_seconds",
             () => clock.Behind.TotalSeconds,
-            description: "By how much the wall clock is ahead of the clock that deadlines are judged by (docs/adr/0010)"
+            description: "How far the wall clock is ahead of the clock used for deadlines (docs/adr/0010)"
         );
-        meter.CreateObservableCounter("clock_steps_total", () => (long)clock.Steps, description: "Steps of the wall clock by more than a second");
+        meter.CreateObservableCounter("clock_steps_total", () => (long)clock.Steps, description: "Number of wall clock jumps larger than one second");
         ObserveProcess(meter);
     }
 
@@ -53,17 +53,18 @@ public sealed class ServerMetrics
         meter.CreateObservableCounter(
             "process_cpu_seconds_total",
             () => Environment.CpuUsage.TotalTime.TotalSeconds,
-            description: "CPU time of the process"
+            description: "Total process CPU time"
         );
-        meter.CreateObservableGauge("process_resident_memory_bytes", () => Environment.WorkingSet, description: "Resident memory");
+        meter.CreateObservableGauge("process_resident_memory_bytes", () => Environment.WorkingSet, description: "Resident memory size");
         using var process = Process.GetCurrentProcess();
         var started = new DateTimeOffset(process.StartTime.ToUniversalTime()).ToUnixTimeMilliseconds() / 1000d;
-        meter.CreateObservableGauge("process_start_time_seconds", () => started, description: "Start of the process");
-        meter.CreateObservableGauge("dotnet_gc_heap_size_bytes", () => GC.GetTotalMemory(forceFullCollection: false), description: "Managed heap");
+        meter.CreateObservableGauge("process_start_time_seconds", () => started, description: "Process start time");
+        meter.CreateObservableGauge(
+            "dotnet_gc_heap_size_bytes", () => GC.GetTotalMemory(forceFullCollection: false), description: "Managed heap size");
         meter.CreateObservableCounter(
             "dotnet_gc_pause_seconds_total",
             () => GC.GetTotalPauseDuration().TotalSeconds,
-            description: "Time in GC pauses"
+            description: "Total time spent in GC pauses"
         );
         meter.CreateObservableCounter(
             "dotnet_gc_collections_total",
@@ -71,9 +72,10 @@ public sealed class ServerMetrics
                 Generations.Select(
                     (name, generation) => new Measurement<int>(GC.CollectionCount(generation), new KeyValuePair<string, object?>("generation", name))
                 ),
-            description: "Garbage collections"
+            description: "Number of garbage collections"
         );
-        meter.CreateObservableGauge("dotnet_threadpool_threads", () => ThreadPool.ThreadCount, description: "Threads of the pool");
-        meter.CreateObservableGauge("dotnet_threadpool_queue_length", () => ThreadPool.PendingWorkItemCount, description: "Work items that wait");
+        meter.CreateObservableGauge("dotnet_threadpool_threads", () => ThreadPool.ThreadCount, description: "Number of thread pool threads");
+        meter.CreateObservableGauge(
+            "dotnet_threadpool_queue_length", () => ThreadPool.PendingWorkItemCount, description: "Number of queued thread pool work items");
     }
 }

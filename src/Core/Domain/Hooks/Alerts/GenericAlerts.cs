@@ -14,7 +14,7 @@ internal static class GenericAlerts
     {
         var alerts = body.ValueKind == JsonValueKind.Array ? body.EnumerateArray().ToImmutableArray() : [body];
         return alerts.Any(a => a.ValueKind != JsonValueKind.Object)
-            ? ReadAlerts.Wrong("the body must be a JSON object or a list of them")
+            ? ReadAlerts.Wrong("the body must be a JSON object or an array of objects")
             : new([.. alerts.Select(a => One(a, signedAt))]);
     }
 

@@ -7,7 +7,7 @@ internal static class JiraIssue
 {
     internal static ReadAlerts Read(JsonElement body)
     {
-        if (body.Text("webhookEvent") is not { } name) return ReadAlerts.Wrong("webhookEvent: is missing; the body must be one of Jira's webhooks");
+        if (body.Text("webhookEvent") is not { } name) return ReadAlerts.Wrong("webhookEvent: is missing; the body must be a Jira webhook payload");
         if (body.At("issue") is not { } issue) return new([]);
         if (issue.Text("id") is not { } id) return ReadAlerts.Wrong("issue.id: is missing");
         var isDone = issue.Text("fields", "status", "statusCategory", "key") == "done";

@@ -8,7 +8,7 @@ internal static class OpsgenieAction
     internal static ReadAlerts Read(JsonElement body)
     {
         if (body.Text("action") is not { } action)
-            return ReadAlerts.Wrong("action: is missing; the body must be one of Opsgenie's webhook integration");
+            return ReadAlerts.Wrong("action: is missing; the body must be an Opsgenie webhook payload");
         var alert = body.At("alert") ?? default;
         if (alert.Text("alertId") is not { } id) return ReadAlerts.Wrong("alert.alertId: is missing");
         var status = action switch

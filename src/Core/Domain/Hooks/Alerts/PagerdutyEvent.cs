@@ -7,7 +7,7 @@ internal static class PagerdutyEvent
 {
     internal static ReadAlerts Read(JsonElement body)
     {
-        if (body.Text("event", "event_type") is not { } type) return ReadAlerts.Wrong("event: must be an event of PagerDuty's webhooks, version 3");
+        if (body.Text("event", "event_type") is not { } type) return ReadAlerts.Wrong("event: must be a PagerDuty v3 webhook event");
         var data = body.At("event", "data") ?? default;
         if (data.Text("type") != "incident") return new([]);
         if (data.Text("id") is not { } id) return ReadAlerts.Wrong("event.data.id: is missing");

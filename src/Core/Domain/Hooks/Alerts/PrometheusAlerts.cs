@@ -9,12 +9,13 @@ internal static class PrometheusAlerts
     internal static ReadAlerts Read(JsonElement body)
     {
         if (body.At("alerts") is not { ValueKind: JsonValueKind.Array } alerts)
-            return ReadAlerts.Wrong("alerts: must be a list, as Alertmanager sends it");
+            return ReadAlerts.Wrong("alerts: must be an array in Alertmanager's webhook format");
         var read = ImmutableArray.CreateBuilder<Alert>(alerts.GetArrayLength());
         foreach (var alert in alerts.EnumerateArray())
         {
             var status = alert.Text("status");
-            if (status is not ("firing" or "resolved")) return ReadAlerts.Wrong("alerts: each must be an object with the status firing or resolved");
+            if (status is not ("firing" or "resolved"))
+                return ReadAlerts.Wrong("alerts: each item must be an object with the status firing or resolved");
             read.Add(Alert.Of(
                 alert, status == "firing" ? AlertStatus.Firing : AlertStatus.Resolved,
                 alert.Text("fingerprint") ?? HashOfLabels(alert), alert.Text("startsAt"), new(

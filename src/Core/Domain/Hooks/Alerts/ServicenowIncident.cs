@@ -13,7 +13,7 @@ internal static class ServicenowIncident
     {
         var record = body.At("result") ?? body.At("record") ?? body;
         if ((Field(record, "sys_id") ?? Field(record, "number")) is not { } id)
-            return ReadAlerts.Wrong("sys_id: is missing; the body must be an incident's record");
+            return ReadAlerts.Wrong("sys_id: is missing; the body must be a ServiceNow incident record");
         // 6 resolved, 7 closed, 8 cancelled.
         var status = Field(record, "state", isCode: true) is "6" or "7" or "8" ? AlertStatus.Resolved : AlertStatus.Firing;
         var labels = JsonFields.Labels(

@@ -36,7 +36,7 @@ internal sealed class HookConditionTest
         }
         catch (Exception e) when (e is ArgumentException or NotSupportedException)
         {
-            problem = ("pattern", "is no regular expression that can be used here: " + e.Message);
+            problem = ("pattern", "is not a valid or supported regular expression: " + e.Message);
             return null;
         }
     }
@@ -60,16 +60,16 @@ internal sealed class HookConditionTest
     {
         var found = JsonPointer.Find(alert, _condition.Pointer);
         var value = found is null ? null : Shown(mask(JsonPointer.TextOf(found) ?? found.ToJsonString()));
-        var has = value is null ? "is absent" : found is JsonObject or JsonArray ? $"is {value}, which is no text" : $"is '{value}'";
+        var has = value is null ? "is missing" : found is JsonObject or JsonArray ? $"is {value} (not a string)" : $"is '{value}'";
         var wanted = _condition switch
         {
-            { Exists: true } => "must be there",
+            { Exists: true } => "must be present",
             { Exists: false } => "must be absent",
             { EqualTo: { } text } => $"must be '{text}'",
             { OneOf: { } choices } => $"must be one of {string.Join(", ", choices.Select(c => $"'{c}'"))}",
             _ => $"must match {_condition.Pattern}",
         };
-        return new(rule, false) { Failed = _condition, Value = value, Detail = $"{_condition.Pointer} {has}, and {wanted}" };
+        return new(rule, false) { Failed = _condition, Value = value, Detail = $"{_condition.Pointer} {has}, but {wanted}" };
     }
 
     private static string Shown(string value) => value.Length <= MaxShown ? value : value[..MaxShown] + "...";
@@ -78,8 +78,8 @@ internal sealed class HookConditionTest
     {
         if (JsonPointer.Problem(condition.Pointer) is { } pointer) return ("pointer", pointer);
         var tests = new object?[] { condition.EqualTo, condition.OneOf, condition.Pattern, condition.Exists }.Count(t => t is not null);
-        if (tests != 1) return ("pointer", "needs exactly one of equals, one_of, pattern and exists");
-        if (condition.OneOf is { } choices && choices.Length is 0 or > MaxChoices) return ("one_of", $"must have 1 to {MaxChoices} texts");
+        if (tests != 1) return ("pointer", "requires exactly one of equals, one_of, pattern or exists");
+        if (condition.OneOf is { } choices && choices.Length is 0 or > MaxChoices) return ("one_of", $"must have 1 to {MaxChoices} values");
         return condition.Pattern is { Length: > MaxPattern } ? ("pattern", $"must have at most {MaxPattern} characters") : default;
     }
 }

@@ -56,7 +56,8 @@ public sealed class HookRouter
         {
             if (run.EnvironmentProfile is not { } own || other.ProfileOf(alert.Document, found!, out _) is not { } profile) continue;
             if (profile == own) continue;
-            var detail = $"rule {rule.Rule.Name} says {own.WireName()}, and {other.Rule.Name} says {profile.WireName()}";
+            var detail = $"conflicting environment profiles: rule {rule.Rule.Name} selects {own.WireName()}, but rule "
+                + $"{other.Rule.Name} selects {profile.WireName()}";
             return routed with { Problem = AlertOutcome.Contradiction, Detail = detail };
         }
 

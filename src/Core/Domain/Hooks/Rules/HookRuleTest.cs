@@ -40,7 +40,7 @@ internal sealed class HookRuleTest
         _inputs = rule.Inputs.ToImmutableSortedDictionary(i => i.Key, i => new HookInput(i.Value, text => Template("inputs." + i.Key, text, groups)));
         if (rule.Name.Length is 0 or > MaxName || rule.Name.Any(char.IsControl)) Problems.Add(("name", $"must have 1 to {MaxName} characters"));
         if (rule.When.Length > MaxConditions) Problems.Add(("when", $"must have at most {MaxConditions} conditions"));
-        if (rule.Inputs.Count > MaxInputs) Problems.Add(("inputs", $"must have at most {MaxInputs} members"));
+        if (rule.Inputs.Count > MaxInputs) Problems.Add(("inputs", $"must have at most {MaxInputs} entries"));
         if (string.IsNullOrWhiteSpace(rule.Ticket)) Problems.Add(("ticket", "must not be empty"));
         if (rule.EnvironmentProfile is { } profile && !profile.Contains("{{", StringComparison.Ordinal) && !Profiles.ContainsKey(profile))
         {
@@ -92,7 +92,7 @@ internal sealed class HookRuleTest
         problem = null;
         if (_profile is null) return null;
         if (_profile.Render(alert, groups, out problem) is { } text && Profiles.TryGetValue(text, out var profile)) return profile;
-        problem = "environment_profile: " + (problem ?? "the rule makes a text that is no environment profile");
+        problem = "environment_profile: " + (problem ?? "the rule's template does not produce a valid environment profile");
         return null;
     }
 
@@ -106,7 +106,7 @@ internal sealed class HookRuleTest
     {
         var text = template.Render(alert, groups, out problem);
         if (text is not null && (text.Length is 0 or > MaxId || text.Any(char.IsControl) || text != text.Trim()))
-            problem = $"the rule makes a text that must have 1 to {MaxId} characters, no control characters and no blanks around them";
+            problem = $"the rule's template must produce 1 to {MaxId} characters, with no control characters and no leading or trailing spaces";
         if (problem is null) return text;
         problem = $"{member}: {problem}";
         return null;

@@ -27,7 +27,7 @@ internal sealed class HookTemplate
         while (text.IndexOf("{{", from, StringComparison.Ordinal) is var open and >= 0)
         {
             var close = text.IndexOf("}}", open, StringComparison.Ordinal);
-            if (close < 0) problem = "has {{ without }}";
+            if (close < 0) problem = "has an opening {{ without a closing }}";
             else problem = PlaceProblem(text[(open + 2)..close].Trim(), groups);
             if (problem is not null) return null;
             if (open > from) parts.Add((text[from..open], false));
@@ -49,7 +49,7 @@ internal sealed class HookTemplate
             var value = !isPlace ? part : part[0] == '/' ? JsonPointer.TextOf(JsonPointer.Find(alert, part)) : groups.GetValueOrDefault(part);
             if (value is null)
             {
-                problem = $"the alert has no text at {part}";
+                problem = $"the alert has no text value at {part}";
                 return null;
             }
 

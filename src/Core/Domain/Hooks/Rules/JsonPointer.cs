@@ -14,7 +14,8 @@ internal static class JsonPointer
         if (pointer.Length == 0 || pointer[0] != '/') return "must be a JSON pointer such as /labels/alertname";
         for (var i = pointer.IndexOf('~', StringComparison.Ordinal); i >= 0; i = pointer.IndexOf('~', i + 1))
         {
-            if (i + 1 == pointer.Length || pointer[i + 1] is not ('0' or '1')) return "is no JSON pointer: ~ is written ~0, and / within a name ~1";
+            if (i + 1 == pointer.Length || pointer[i + 1] is not ('0' or '1'))
+                return "is not a valid JSON pointer: escape ~ as ~0, and / inside a name as ~1";
         }
 
         return null;

@@ -62,7 +62,8 @@ internal static class SessionEventJson
     {
         if (!ByName.TryGetValue(stored.EventType, out var info))
             throw new NotSupportedException(
-                $"session {stored.SessionId} has event {stored.EventId} of type '{stored.EventType}', which this version does not know; a newer one wrote it"
+                $"Event {stored.EventId} of run {stored.SessionId} has the unknown type '{stored.EventType}'. It was "
+                    + "written by a newer version of Cavra."
             );
         try
         {
@@ -72,7 +73,7 @@ internal static class SessionEventJson
         catch (JsonException e)
         {
             throw new InvalidOperationException(
-                $"session {stored.SessionId}, event {stored.EventId} ({stored.EventType}) cannot be read: {e.Message}",
+                $"Cannot read event {stored.EventId} ({stored.EventType}) of run {stored.SessionId}: {e.Message}",
                 e
             );
         }

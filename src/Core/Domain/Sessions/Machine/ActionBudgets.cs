@@ -24,7 +24,8 @@ internal static class ActionBudgets
                 Rule,
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{counted.Length} actions on {target} within {TimeSpan.FromSeconds(budget.PerSeconds):c}, {budget.Max} are allowed; without a human again from {free.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC"
+                    $"action budget reached: {counted.Length} actions on {target} within {TimeSpan.FromSeconds(budget.PerSeconds):c} (limit: "
+                        + $"{budget.Max}); approval is required until {free.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC"
                 )
             );
         }

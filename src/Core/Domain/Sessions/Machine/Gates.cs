@@ -19,11 +19,13 @@ internal static class Gates
 
     private static readonly ImmutableArray<RuleHit> RetryRule =
     [
-        new("retry.approval", "a retry at medium blast radius or above, or of a critical or two-key step, needs a human"),
+        new("retry.approval", "a retry requires approval if the step is critical, is a two-key step, or has a blast radius of medium or higher"),
     ];
-    private static readonly RuleHit AgainRule = new("retry.asked-again", "it runs again, and what was approved is the attempt before");
-    private static readonly RuleHit WorkerRule = new("approval.worker-changed", "it was approved for another worker, so it is asked for again");
-    private static readonly ImmutableArray<RuleHit> VerdictRule = [new("policy.require_approval", "policy asks for an approval")];
+    private static readonly RuleHit AgainRule = new(
+        "retry.asked-again", "the step is being retried, and the approval covered only the previous attempt");
+    private static readonly RuleHit WorkerRule = new(
+        "approval.worker-changed", "the step was approved for a different worker, so it requires approval again");
+    private static readonly ImmutableArray<RuleHit> VerdictRule = [new("policy.require_approval", "policy requires approval")];
 
     /// <summary>
     /// The first undecided gate before a step (or, one past the last step, before the end), with its place in the plan and over those of its steps

@@ -7,16 +7,16 @@ internal static class LossWords
 {
     internal const string Step = "what became of it is unknown";
 
-    internal const string Host = "whether it did its work there is unknown";
+    internal const string Host = "the outcome on this host is unknown";
 
-    internal const string Stopped = "its worker restarted and confirmed that it has stopped; how far it got is unknown";
+    internal const string Stopped = "the worker restarted and confirmed that the step has stopped; it may have partially run";
 
     /// <summary>What the worker said when it was back.</summary>
-    internal static string Told(StepOutcome outcome) => "its worker was lost, and " + outcome switch
+    internal static string Told(StepOutcome outcome) => "the worker was lost and " + outcome switch
     {
-        StepOutcome.Succeeded => "said later that it succeeded",
-        StepOutcome.Unknown => "with it the connection to the host: whether it did its work there is unknown",
-        _ => "said later that it failed",
+        StepOutcome.Succeeded => "later reported success",
+        StepOutcome.Unknown => "its connection to the host dropped, so the outcome on the host is unknown",
+        _ => "later reported failure",
     };
 
     /// <summary>Whether a text is one of these, with or without what follows it.</summary>

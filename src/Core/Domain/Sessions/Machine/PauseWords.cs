@@ -12,7 +12,7 @@ internal static class PauseWords
     {
         if (next > session.Steps.Length || session.Steps[next - 1].Hosts.IsEmpty) return null;
         var left = NotBegun(session, session.Plan.Steps[next - 1]);
-        return left.Count == 0 ? null : $"; left to do: {Named(left)}";
+        return left.Count == 0 ? null : $"; remaining hosts: {Named(left)}";
     }
 
     /// <summary>Where the command was ended on its way, so that it runs again; null when it was not.</summary>
@@ -20,40 +20,43 @@ internal static class PauseWords
     {
         if (step.Hosts.IsDefaultOrEmpty)
         {
-            var cutStep = progress.Outcome == StepOutcome.NotRun ? null : $"; step {step.Number} was ended on its way and runs again";
-            return progress.Outcome == StepOutcome.Unknown ? cutStep + ". What it began elsewhere may still go on: look first" : cutStep;
+            var cutStep = progress.Outcome == StepOutcome.NotRun ? null : $"; step {step.Number} was interrupted and will run again";
+            return progress.Outcome == StepOutcome.Unknown
+                ? cutStep + ". Remote operations that it started may still be running, so check them first"
+                : cutStep;
         }
 
         var cut = progress.Hosts.Values.Where(h => h.State == StepState.Failed).ToList();
         var unknown = cut.Where(h => h.Outcome == StepOutcome.Unknown).Select(h => h.Host).ToList();
-        return (cut.Count == 0 ? null : $"; ended on its way, and runs again, on {Named([.. cut.Select(h => h.Host)])}")
-            + (unknown.Count == 0 ? null : $". It may still run on {Named(unknown)}: look there first");
+        return (cut.Count == 0 ? null : $"; the step was interrupted and will run again on {Named([.. cut.Select(h => h.Host)])}")
+            + (unknown.Count == 0 ? null : $". It may still be running on {Named(unknown)}, so check there first");
     }
 
     /// <summary>What somebody asked for and what still happens before; null when nothing of the session has to end first.</summary>
     public static PendingStop? Pending(Session session)
     {
         if (session.Run is { Stop: { Pauses: false } undo } stopped)
-            return new(undo.Reason, $"{StepOf(session, stopped)} is ended now, then the rollback begins");
+            return new(undo.Reason, $"{StepOf(session, stopped)} is being stopped, then the rollback will start");
         if (session.PauseRequested is not { } reason) return null;
-        if (session.Run is not { } run) return new(reason, OfRound(session, session.Cursor) ?? "nothing further begins");
+        if (session.Run is not { } run) return new(reason, OfRound(session, session.Cursor) ?? "no more steps will start");
         var step = session.Plan.Steps[run.Key.Step - 1];
         if (session.PausesAfterHost && run.Stop is null && OfRound(session, step.Number) is { } round) return new(reason, round);
         if (step.Hosts.IsDefaultOrEmpty)
-            return new(reason, run.Stop is null ? $"{StepOf(session, run)} finishes first" : $"{StepOf(session, run)} is ended now");
+            return new(reason, run.Stop is null ? $"{StepOf(session, run)} will finish first" : $"{StepOf(session, run)} is being stopped");
         var rest = NotBegun(session, step);
         var running = step.Hosts.Where(h => HostOf(session, step, h.Name) is { State: StepState.Running }).Select(h => h.Name).ToList();
         if (run.Stop is null && rest.Count > 0 && !session.Placement.StopsBetweenHosts)
-            return new(reason, $"{session.Placement.Worker} cannot stop between hosts and finishes the step first, also on {Named(rest)}");
-        var ends = running.Count == 0 ? null : run.Stop is not null ? $"{Named(running)}: ended now" : Verb(running, "finishes", "finish");
-        return new(reason, string.Join("; ", new[] { ends, rest.Count == 0 ? null : $"{Named(rest)} will not begin" }.OfType<string>()));
+            return new(reason, $"{session.Placement.Worker} cannot stop between hosts and will finish the step first, including on {Named(rest)}");
+        var ends = running.Count == 0 ? null
+            : run.Stop is not null ? $"stopping on {Named(running)}" : Verb(running, "is finishing", "are finishing");
+        return new(reason, string.Join("; ", new[] { ends, rest.Count == 0 ? null : $"{Named(rest)} will not start" }.OfType<string>()));
     }
 
     private static string? OfRound(Session session, int step)
     {
         if (session.Plan.RoundOf(step) is not { } round) return null;
         var rest = session.Plan.Rounds.Where(r => r.Group == round.Group && r.First > round.Last).SelectMany(r => r.Hosts).ToList();
-        return $"{Verb([.. round.Hosts], "gets", "get")} all steps first" + (rest.Count == 0 ? "" : $"; {Named(rest)} will not begin");
+        return $"{Verb([.. round.Hosts], "is", "are")} finishing all steps first" + (rest.Count == 0 ? "" : $"; {Named(rest)} will not start");
     }
 
     private static string StepOf(Session session, Run run) => $"step {run.Key.Step} ({session.Plan.Steps[run.Key.Step - 1].Name})";

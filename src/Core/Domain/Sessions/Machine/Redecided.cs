@@ -38,7 +38,13 @@ internal static class Redecided
         if (context.Policy is not { HasRequirements: true } policy || DescribeUnchangedRun(session, policy, context) is not { } change)
             return null;
         return FirstChangeCheck.FindClosedWindow(policy, session.Plan, session.Plan.Steps[number - 1], change) is not { } hit ? null
-            : new PolicyDecision { Verdict = Verdict.Deny, Reason = $"{hit.Reason} Start the run again then.", Rules = [hit], Revision = policy.Revision };
+            : new PolicyDecision
+            {
+                Verdict = Verdict.Deny,
+                Reason = $"{hit.Reason} Start the run again when the window is open.",
+                Rules = [hit],
+                Revision = policy.Revision,
+            };
     }
 
     /// <summary>Returns the facts of a run that has not changed anything yet; null once it has, or when it has no recorded facts.</summary>
@@ -54,7 +60,11 @@ internal static class Redecided
 
     /// <summary>The denial of a step for which policy asks for more, now that it is known what earlier steps found.</summary>
     public static PolicyDecision Found(PolicyDecision fresh) =>
-        fresh with { Verdict = Verdict.Deny, Reason = $"With what earlier steps found, policy asks for more than was planned: {fresh.Reason}" };
+        fresh with
+        {
+            Verdict = Verdict.Deny,
+            Reason = $"With the values from earlier steps, the policy is stricter than when the run was planned: {fresh.Reason}",
+        };
 
     /// <summary>The same for a step's rollback; its two approvals are those of the step.</summary>
     public static PolicyDecision? DeniesRollback(Session session, int number, PolicyData? policy)
@@ -84,6 +94,6 @@ internal static class Redecided
     private static PolicyDecision Denied(PolicyDecision fresh) => fresh with
     {
         Verdict = Verdict.Deny,
-        Reason = $"The policy changed after this session was planned: {fresh.Reason} Start it again to have it decided under the new rules.",
+        Reason = $"The policy changed after this run was planned: {fresh.Reason} Start a new run to evaluate it under the new policy.",
     };
 }

@@ -10,8 +10,8 @@ internal static class RollbackWords
         var stay = Numbers(session, s => s.MayHaveActed && s.Outcome != StepOutcome.Unknown);
         var open = Numbers(session, s => s.Outcome == StepOutcome.Unknown);
         return $"rolled back {Numbers(session, s => s.State == StepState.RolledBack)}"
-            + (stay is null ? "" : $"; what {stay} did stays")
-            + (open is null ? "" : $"; what {open} had done before is unknown");
+            + (stay is null ? "" : $"; changes made by {stay} remain")
+            + (open is null ? "" : $"; the effects of {open} are unknown");
     }
 
     private static string? Numbers(Session session, Func<StepProgress, bool> which)

@@ -157,6 +157,6 @@ internal sealed record Session
     {
         for (var at = Approvals.Length - 1; at >= 0; at--)
             if (Approvals[at].Id == id) return this with { Approvals = Approvals.SetItem(at, change(Approvals[at])) };
-        throw new InvalidOperationException($"session {Id} has no approval {id}");
+        throw new InvalidOperationException($"Run {Id} has no approval {id}.");
     }
 }

@@ -12,7 +12,7 @@ internal static partial class SessionFold
     public static Session Begin(SessionId id, TenantId tenant, SessionPlan plan, SessionCreated created)
     {
         if (plan.Digest != created.PlanDigest)
-            throw new InvalidOperationException($"session {id} was created with plan {created.PlanDigest}, not {plan.Digest}");
+            throw new InvalidOperationException($"Run {id} was created with plan {created.PlanDigest}, not {plan.Digest}.");
         var steps = ImmutableArray.CreateBuilder<StepProgress>(plan.Steps.Length);
         foreach (var step in plan.Steps) steps.Add(new() { Number = step.Number });
         return new()
@@ -78,7 +78,7 @@ internal static partial class SessionFold
             CredentialLeased e => Leased(session, e),
             CredentialRevoked e => e.LeaseId is { } lease ? session with { OpenLeases = session.OpenLeases.Remove(lease) } : session,
             CertificateIssued => session,
-            SessionCreated => throw new InvalidOperationException($"session {session.Id} was created already"),
+            SessionCreated => throw new InvalidOperationException($"Run {session.Id} has already been created."),
             _ => throw new InvalidOperationException($"no fold for {happened.Type}"),
         };
         return happened is MovingEvent { To: { } to } moving

@@ -36,7 +36,7 @@ internal static partial class SessionMachine
 
     private static Decision Acked(SessionTurn turn, AssignmentAckFrame ack) => ack.Accepted
         ? turn.Done()
-        : FailAssignment(turn, AssignmentFailure.Refused, ack.Reason ?? "the worker refused", null);
+        : FailAssignment(turn, AssignmentFailure.Refused, ack.Reason ?? "the worker declined the assignment", null);
 
     private static Decision Preflight(SessionTurn turn, PreflightFrame preflight)
     {
@@ -46,7 +46,7 @@ internal static partial class SessionMachine
             return FailAssignment(
                 turn,
                 AssignmentFailure.AssignmentError,
-                failed is null ? "pre-flight failed" : $"pre-flight check {failed.Name}: {failed.Detail}",
+                failed is null ? "pre-flight checks failed" : $"pre-flight check {failed.Name}: {failed.Detail}",
                 preflight
             );
         }

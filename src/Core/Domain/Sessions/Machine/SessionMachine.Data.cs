@@ -36,9 +36,9 @@ internal static partial class SessionMachine
         if (step.Template is not { } template)
             return Readiness.Ready;
         if (StepDataFold.Holds(session, template, turn.Budget, out var problem) is not { } holds)
-            return Miss(turn, number, $"its condition cannot be decided: {problem}");
+            return Miss(turn, number, $"its condition cannot be evaluated: {problem}");
         if (!holds)
-            return Skip(turn, number, $"its condition does not hold: {template.When}");
+            return Skip(turn, number, $"its condition is false: {template.When}");
         if (template.Needs.IsEmpty)
             return Readiness.Ready;
         var values = StepDataFold.Values(session, template);
@@ -51,7 +51,7 @@ internal static partial class SessionMachine
                 .FirstOrDefault() is
             { } missing
         )
-            return Miss(turn, number, $"{missing} is not there: that step did not run, or did not succeed");
+            return Miss(turn, number, $"{missing} is not available: the step that provides it did not run or did not succeed");
         if (StepTemplates.Problem(step, values, ofHosts) is { } refused)
             return Miss(turn, number, refused);
         if (progress.IsFilled && progress.Values.SequenceEqual(values) && StepDataFold.Covers(step.HostValues, ofHosts))

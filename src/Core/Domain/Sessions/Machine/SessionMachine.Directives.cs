@@ -12,14 +12,14 @@ internal static partial class SessionMachine
         var open = OpenQuestion(session);
         var isAskedBack = open is { IsRollback: true };
         var isStuck = session.Reason == SessionReason.RollbackFailed;
-        var still = isStuck ? "undo nothing: " : "";
+        var still = isStuck ? "skip the rollback and " : "";
         ImmutableArray<int> again = isAskedBack ? [] : Repeated(session);
         ImmutableArray<int> undo = isAskedBack ? [] : Rollbacks.OfAll(session);
 
         var retry = again.IsEmpty ? null : new DirectiveView(DirectiveKind.Retry, still + Again(session, again), again);
         var resume = open is not null ? null : Onward(session, still, again);
         var rollback = undo.IsEmpty ? null : new DirectiveView(
-            DirectiveKind.Rollback, $"{(isStuck ? "try the rollback again: " : "")}undo {StepWords.Of(undo)}, then end as failed", undo);
+            DirectiveKind.Rollback, $"{(isStuck ? "retry the rollback: " : "")}roll back {StepWords.Of(undo)}, then mark the run as failed", undo);
         DirectiveView?[] all = isStuck ? [rollback, retry, resume] : session.Reason is null ? [resume, retry, rollback] : [retry, resume, rollback];
         return [.. all.OfType<DirectiveView>(), new(DirectiveKind.Cancel, "undo nothing: end here", [])];
     }
@@ -28,17 +28,17 @@ internal static partial class SessionMachine
     {
         var step = session.Steps[again[0] - 1];
         if (again.Length > 1) return $"run {StepWords.Of(again)} again";
-        if (step.Reason == StepReason.Rejected) return $"ask again for step {step.Number}";
+        if (step.Reason == StepReason.Rejected) return $"request approval for step {step.Number} again";
         return $"run step {step.Number} again{OnRest(session, step.Number)}"
-            + (step is { State: StepState.Failed, Outcome: StepOutcome.Unknown } ? "; it may have run already" : "");
+            + (step is { State: StepState.Failed, Outcome: StepOutcome.Unknown } ? "; it may have already run" : "");
     }
 
     private static DirectiveView Onward(Session session, string still, ImmutableArray<int> again)
     {
         var next = NextStep(session with { Cursor = ResumesAt(session) });
         var without = again.RemoveAll(number => number >= next || session.Steps[number - 1].State == StepState.Succeeded);
-        var on = next > session.Steps.Length ? "go on to the end" : $"go on with step {next}{OnRest(session, next)}";
-        return new(DirectiveKind.Resume, $"{still}{on}{(without.IsEmpty ? "" : $", without {StepWords.Of(without)}")}", without);
+        var on = next > session.Steps.Length ? "finish the run" : $"continue with step {next}{OnRest(session, next)}";
+        return new(DirectiveKind.Resume, $"{still}{on}{(without.IsEmpty ? "" : $", skipping {StepWords.Of(without)}")}", without);
     }
 
     /// <summary>The hosts that are left, when the step has succeeded on others.</summary>

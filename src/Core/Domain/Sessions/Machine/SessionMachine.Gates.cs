@@ -187,13 +187,13 @@ internal static partial class SessionMachine
         return meant switch
         {
             { State: ApprovalState.Approved or ApprovalState.Rejected } decided => new Decision.Refused(
-                Refusal.Of("already_decided", $"{decided.DecidedBy} decided {decided.Id}")
+                Refusal.Of("already_decided", $"{decided.DecidedBy} has already approved or rejected {decided.Id}")
                     .With("decided_by", decided.DecidedBy)
                     .With("decided_at", WireTime.Text(decided.ResolvedAt ?? decided.Request.RequestedAt))
             ),
             { State: ApprovalState.Expired } expired when vote.ApprovalId is not null => new Decision.Refused(
-                WithSuccessor(Refusal.Of("approval_expired", $"{expired.Id} expired undecided"), session, expired.Id)),
-            _ => SessionTurn.Refuse("not_awaiting_approval", $"no open approval covers step {vote.StepNumber}"),
+                WithSuccessor(Refusal.Of("approval_expired", $"approval {expired.Id} has expired"), session, expired.Id)),
+            _ => SessionTurn.Refuse("not_awaiting_approval", $"step {vote.StepNumber} has no pending approval"),
         };
     }
 
@@ -201,5 +201,7 @@ internal static partial class SessionMachine
         session.Approvals.FirstOrDefault(a => a.Request.EscalatedFrom == expired) is { } next ? refusal.With("successor", next.Id.Value) : refusal;
 
     private static Decision? NoSuchStep(Session session, int step) =>
-        step >= 1 && step <= session.Steps.Length ? null : SessionTurn.Refuse("no_such_step", $"the session has steps 1 to {session.Steps.Length}");
+        step >= 1 && step <= session.Steps.Length
+            ? null
+            : SessionTurn.Refuse("no_such_step", $"step not found: the run has steps 1 to {session.Steps.Length}");
 }

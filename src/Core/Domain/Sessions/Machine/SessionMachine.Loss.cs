@@ -162,7 +162,7 @@ internal static partial class SessionMachine
     {
         To = SessionState.Paused,
         Reason = SessionReason.StepFailed,
-        Detail = LossWords.OfStep(number) + "; look there before you retry it, "
-            + (Rollbacks.Can(turn.Session, number) ? "roll it back or go on" : "or go on"),
+        Detail = LossWords.OfStep(number) + "; check its effects before you retry it"
+            + (Rollbacks.Can(turn.Session, number) ? ", roll it back or resume the run" : " or resume the run"),
     });
 }

@@ -14,7 +14,7 @@ internal static partial class SessionMachine
             cancel.OnlyWhileWaiting
             && turn.Session.State is not (SessionState.Queued or SessionState.AssigningWorker or SessionState.WaitingForApproval)
         )
-            return SessionTurn.Refuse("not_awaiting_approval", "the session waits for neither a worker nor an approval");
+            return SessionTurn.Refuse("not_awaiting_approval", "the run is not waiting for a worker or an approval");
         VoidGate(turn);
         if (turn.Session.Run is { } run)
         {
@@ -61,7 +61,7 @@ internal static partial class SessionMachine
                 return AnswerFirst(undoing);
             case DirectiveKind.Rollback:
                 var targets = Rollbacks.OfAll(session);
-                if (targets.IsEmpty) return SessionTurn.Refuse("nothing_to_roll_back", "no step that ran has a rollback");
+                if (targets.IsEmpty) return SessionTurn.Refuse("nothing_to_roll_back", "none of the steps that ran has a rollback");
                 turn.Emit(new SessionDirective { Directive = "rollback", Reason = given.Reason });
                 StartRollback(turn, targets, AfterRollback.Fail, session.Reason);
                 return turn.Done();
@@ -78,14 +78,15 @@ internal static partial class SessionMachine
 
     private static Decision AnswerFirst(OpenQuestion open) => SessionTurn.Refuse(
         "question_open",
-        $"{(open.IsRollback ? "the rollback of " : "")}step {open.Step.Number} asks a question: answer it, or say that it could not be done");
+        $"{(open.IsRollback ? "the rollback of " : "")}step {open.Step.Number} is waiting for an answer: answer it or mark it as failed");
 
     private static StepProgress? Current(Session session) => session.Cursor <= session.Steps.Length ? session.Steps[session.Cursor - 1] : null;
 
     private static Decision Retry(SessionTurn turn, GiveDirective given)
     {
         var again = Repeated(turn.Session);
-        if (again.IsEmpty) return SessionTurn.Refuse("nothing_to_retry", "no step failed, was rejected or was rolled back; resume goes on");
+        if (again.IsEmpty)
+            return SessionTurn.Refuse("nothing_to_retry", "there is no failed, rejected or rolled-back step to retry; use resume to continue");
         turn.Emit(new SessionDirective { Directive = "retry", Reason = given.Reason });
         foreach (var number in again.Reverse())
         {
@@ -132,11 +133,11 @@ internal static partial class SessionMachine
             if (NoSuchStep(session, number) is { } none) return none;
             var running = session.Run?.Key.Step == number && session.Plan.Steps[number - 1].Rollback is not null;
             if (!running && !Rollbacks.Can(session, number))
-                return SessionTurn.Refuse("nothing_to_roll_back", $"step {number} has not run, has no rollback, or was rolled back");
+                return SessionTurn.Refuse("nothing_to_roll_back", $"step {number} has not run, has no rollback, or has already been rolled back");
         }
         else if (session.Run is null && Rollbacks.OfAll(session).IsEmpty)
         {
-            return SessionTurn.Refuse("nothing_to_roll_back", "no step that ran has a rollback");
+            return SessionTurn.Refuse("nothing_to_roll_back", "none of the steps that ran has a rollback");
         }
 
         if (session.Run is { Stop.Pauses: false }) return SessionTurn.NoOp("already_stopping");
@@ -165,7 +166,9 @@ internal static partial class SessionMachine
                 {
                     To = SessionState.Paused,
                     Reason = lost ? SessionReason.WorkerLost : null,
-                    Detail = lost ? "its worker was lost; no step that may have run has a rollback" : "stopped; no step that ran has a rollback",
+                    Detail = lost
+                        ? "the worker was lost; none of the steps that may have run has a rollback"
+                        : "stopped; none of the steps that ran has a rollback",
                 }
             );
     }

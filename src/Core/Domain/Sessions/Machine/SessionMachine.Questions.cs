@@ -23,9 +23,9 @@ internal static partial class SessionMachine
     }
 
     private static void Ask(SessionTurn turn, PlannedStep step) =>
-        turn.Emit(new SessionPaused { To = SessionState.Paused, Detail = $"step {step.Number} ({step.Name}) asks{Of(step.Ask!)}" });
+        turn.Emit(new SessionPaused { To = SessionState.Paused, Detail = $"step {step.Number} ({step.Name}) needs an answer{Of(step.Ask!)}" });
 
-    private static string Of(StepQuestion question) => question.By is { } by ? " " + by : "";
+    private static string Of(StepQuestion question) => question.By is { } by ? " from " + by : "";
 
     private static Decision Answer(SessionTurn turn, AnswerStep given)
     {
@@ -35,9 +35,9 @@ internal static partial class SessionMachine
             return RefuseStaleAnswer(session, given);
         if (given.QuestionId is { } id && id != session.PausedSeq) return RefuseStaleAnswer(session, given);
         if (given.Actor.IsProgram || given.Actor.Owner is not null)
-            return SessionTurn.Refuse("not_eligible", "a person answers this, not a service account or an AI agent");
+            return SessionTurn.Refuse("not_eligible", "service accounts and AI agents cannot answer a manual step");
         if (open.Question.By is { } by && !given.Actor.Roles.Contains(by))
-            return SessionTurn.Refuse("not_eligible", $"{by} answers this, and {given.Actor.Subject} is not one of them");
+            return SessionTurn.Refuse("not_eligible", $"{given.Actor.Subject} is not allowed to answer this step; it requires an answer from {by}");
         if (given.CouldNot is null && !open.IsRollback && FindApprovedInAdvance(session, given.StepNumber, given.Actor) is { } approved)
             return SessionTurn.Refuse("self_approval", $"you approved step {approved}, which depends on this answer, so another person must answer");
         Refusal? refusal = null;
@@ -58,7 +58,8 @@ internal static partial class SessionMachine
             ? $"question {id} of step {given.StepNumber} is not open{by}"
             : $"step {given.StepNumber} has no open question{by}";
         var current = OpenQuestion(session) is { } open
-            ? $". The run now asks question {session.PausedSeq} for {(open.IsRollback ? "the rollback of " : "")}step {open.Step.Number}; read it first"
+            ? $". The run is now waiting on question {session.PausedSeq} for "
+                + $"{(open.IsRollback ? "the rollback of " : "")}step {open.Step.Number}; read it first"
             : "";
         return SessionTurn.Refuse("no_question", $"{closed}, so your answer was not recorded{current}");
     }
@@ -110,7 +111,7 @@ internal static partial class SessionMachine
     private static Decision QuestionTime(SessionTurn turn)
     {
         if (AnswerBy(turn.Session) is not { } until || until > turn.Now) return SessionTurn.NoOp("not_due");
-        Answered(turn, OpenQuestion(turn.Session)!, null, StepReason.Timeout, "nobody answered in time");
+        Answered(turn, OpenQuestion(turn.Session)!, null, StepReason.Timeout, "timed out waiting for an answer");
         return turn.Done();
     }
 

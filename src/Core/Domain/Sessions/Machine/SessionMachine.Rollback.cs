@@ -25,7 +25,7 @@ internal static partial class SessionMachine
                 {
                     To = SessionState.Paused,
                     Reason = progress.Cause,
-                    Detail = RollbackWords.Of(turn.Session) + "; waits for a directive",
+                    Detail = RollbackWords.Of(turn.Session) + "; waiting for an operator",
                 });
             return;
         }
@@ -56,7 +56,7 @@ internal static partial class SessionMachine
         To = SessionState.Paused,
         Reason = turn.Session.Rollback!.Cause ?? SessionReason.RolledBack,
         IsRollback = true,
-        Detail = $"the rollback of step {number} ({turn.Session.Plan.Steps[number - 1].Name}) asks{Of(question)}",
+        Detail = $"the rollback of step {number} ({turn.Session.Plan.Steps[number - 1].Name}) needs an answer{Of(question)}",
     });
 
     /// <summary>A person took the step back; or could not, when there is a reason.</summary>
@@ -78,7 +78,7 @@ internal static partial class SessionMachine
             {
                 To = SessionState.Paused,
                 Reason = SessionReason.RollbackFailed,
-                Detail = $"step {number} was not taken back: {words}",
+                Detail = $"step {number} was not rolled back: {words}",
             });
     }
 
@@ -116,7 +116,7 @@ internal static partial class SessionMachine
     {
         var step = turn.Session.Plan.Steps[number - 1];
         return StepDataFold.Unfound(turn.Session, step) is { } missing && step.RollbackDecision is { } planned
-            ? planned with { Verdict = Verdict.Deny, Reason = $"it needs {missing}, which the step did not find" }
+            ? planned with { Verdict = Verdict.Deny, Reason = $"the rollback requires {missing}, which the step did not produce" }
             : Redecided.DeniesRollback(turn.Session, number, turn.DecisionContext.Policy);
     }
 
@@ -130,7 +130,7 @@ internal static partial class SessionMachine
                 Outcome = StepOutcome.NotRun,
                 Reason = StepReason.PolicyDenied,
                 Detail = (DeniedRollback(turn, number) ?? turn.Session.Plan.Steps[number - 1].RollbackDecision)?.Reason
-                    ?? "there is no policy decision on this rollback",
+                    ?? "this rollback has no policy decision",
             }
         );
         turn.Emit(
@@ -182,7 +182,7 @@ internal static partial class SessionMachine
             {
                 To = SessionState.Paused,
                 Reason = SessionReason.RollbackFailed,
-                Detail = "no worker for the rollback: " + detail,
+                Detail = "no worker is available for the rollback: " + detail,
             }
         );
 }

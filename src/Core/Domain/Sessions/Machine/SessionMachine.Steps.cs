@@ -91,9 +91,9 @@ internal static partial class SessionMachine
         var undone = session.Steps.Where(s => s.State == StepState.RolledBack).Select(s => s.Number).ToArray();
         var words = failed.Select(s => $"step {s.Number} {(s.Reason == StepReason.Rejected ? "was rejected" : "failed")}"
             + (s.Dispatched && StepHostFold.NotBegun(session.Plan.Steps[s.Number - 1], s.Hosts) is { } hosts ? $" and was {hosts}" : "")).ToList();
-        if (undone.Length > 0) words.Add($"{StepWords.Of(undone)} {(undone.Length == 1 ? "was" : "were")} rolled back and not repeated");
+        if (undone.Length > 0) words.Add($"{StepWords.Of(undone)} {(undone.Length == 1 ? "was" : "were")} rolled back and not rerun");
         if (words.Count == 0) return null;
-        return $"{string.Join(", ", words)}; the run went on without {(failed.Length + undone.Length == 1 ? "it" : "them")}";
+        return $"{string.Join(", ", words)}; the run continued without {(failed.Length + undone.Length == 1 ? "it" : "them")}";
     }
 
     /// <summary>The next step that is still to run, from the cursor on; one past the last when there is none.</summary>

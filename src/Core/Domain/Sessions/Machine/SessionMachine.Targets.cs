@@ -35,8 +35,8 @@ internal static partial class SessionMachine
         var step = session.Plan.Steps[number - 1];
         var locks = turn.DecisionContext.Targets?.Locks ?? [];
         ImmutableArray<RuleHit> rules = locks.IsEmpty
-            ? [new("target.locked", $"waits for {string.Join(", ", step.Targets)}")]
-            : [.. locks.Select(l => new RuleHit("target.locked", $"{l.Target} is held by session {l.HeldBySession}"))];
+            ? [new("target.locked", $"waiting for {string.Join(", ", step.Targets)}")]
+            : [.. locks.Select(l => new RuleHit("target.locked", $"{l.Target} is locked by run {l.HeldBySession}"))];
         turn.Emit(new PolicyDecided
         {
             Step = number,
@@ -64,7 +64,7 @@ internal static partial class SessionMachine
     private static Decision TargetsTime(SessionTurn turn)
     {
         if (turn.Session.TargetsWaitUntil > turn.Now) return SessionTurn.NoOp("not_due");
-        Seek(turn, $"waits for its targets: {turn.Session.TargetsWaitFor}");
+        Seek(turn, $"waiting for locked targets: {turn.Session.TargetsWaitFor}");
         return turn.Done();
     }
 }

@@ -41,11 +41,11 @@ internal static partial class SessionMachine
                 {
                     To = SessionState.Paused,
                     Reason = SessionReason.TimedOut,
-                    Detail = $"waited in vain for {string.Join(", ", SessionTargets.Of(turn.Session.Plan))}",
+                    Detail = $"timed out waiting for {string.Join(", ", SessionTargets.Of(turn.Session.Plan))}",
                 }
             );
         else
-            GiveUpSearch(turn, SessionReason.FailedAssignment, "no worker could be found in time");
+            GiveUpSearch(turn, SessionReason.FailedAssignment, "no worker became available before the queue timeout");
         return turn.Done();
     }
 
@@ -55,12 +55,12 @@ internal static partial class SessionMachine
         {
             return acked + turn.Options.PreflightTimeout > turn.Now
                 ? SessionTurn.NoOp("not_due")
-                : FailAssignment(turn, AssignmentFailure.AssignmentError, "the pre-flight was not reported in time", null);
+                : FailAssignment(turn, AssignmentFailure.AssignmentError, "timed out waiting for the pre-flight checks", null);
         }
 
         return turn.Session.Placement.Deadline > turn.Now
             ? SessionTurn.NoOp("not_due")
-            : FailAssignment(turn, AssignmentFailure.NoAck, "the worker did not acknowledge in time", null);
+            : FailAssignment(turn, AssignmentFailure.NoAck, "timed out waiting for the worker to acknowledge the assignment", null);
     }
 
     private static Decision RunTime(SessionTurn turn)

@@ -141,7 +141,7 @@ internal static class StepDataFold
                     continue;
                 }
 
-                lack = $"{name} is not there for {host.Name}: that step did not run there, or did not succeed";
+                lack = $"{name} is not available for {host.Name}: the step that provides it did not run or did not succeed on that host";
                 return default;
             }
 

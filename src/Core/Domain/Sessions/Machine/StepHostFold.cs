@@ -74,7 +74,7 @@ internal static class StepHostFold
 
     /// <summary>The same in plain words; null when there are none.</summary>
     public static string? NotBegun(PlannedStep step, ImmutableSortedDictionary<string, HostProgress> hosts) =>
-        Ahead(step, hosts) is { Count: > 0 } left ? $"not begun on {PauseWords.Named(left)}" : null;
+        Ahead(step, hosts) is { Count: > 0 } left ? $"not started on {PauseWords.Named(left)}" : null;
 
     /// <summary>
     /// The hosts for the next command, in order: for a rollback those where the step may have acted, last first. Default: the step has none.

@@ -34,5 +34,6 @@ public static class SessionHistoryFold
 
     private static SessionCreated First(StoredEvent stored, SessionEvent happened) =>
         happened as SessionCreated
-        ?? throw new InvalidOperationException($"session {stored.SessionId} begins with {stored.EventType}, not with {EventTypes.SessionCreated}");
+        ?? throw new InvalidOperationException(
+            $"The first event of run {stored.SessionId} is {stored.EventType}; expected {EventTypes.SessionCreated}.");
 }

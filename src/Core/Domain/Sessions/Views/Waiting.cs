@@ -36,36 +36,38 @@ internal static class Waiting
             Approvals = session.OpenApproval is { } open ? [open.Id] : [],
         };
 
-    private static string Pause(SessionView holder) => $"; session {holder.SessionId} is paused{By(holder.StoppedBy, holder.Detail)}";
+    private static string Pause(SessionView holder) => $"; run {holder.SessionId} is paused{By(holder.StoppedBy, holder.Detail)}";
 
     private static string By(string? by, string? detail) => (by is null ? "" : " by " + by) + (detail is null ? "" : ": " + detail);
 
     private static WorkerFit FullWorker(Session session) =>
-        new(session.Placement.Worker!.Value, WorkerState.Executing, Fits: false, "full", "runs as many steps as it may at once");
+        new(session.Placement.Worker!.Value, WorkerState.Executing, Fits: false, "full", "is running its maximum number of concurrent steps");
 
     public static string For(Session session, DateTimeOffset now, ImmutableArray<TargetLockView> locks, bool awaitsTurn) => session.State switch
     {
-        SessionState.Completed or SessionState.Failed or SessionState.Cancelled => "nothing: the session has ended",
+        SessionState.Completed or SessionState.Failed or SessionState.Cancelled => "nothing: the run has ended",
         SessionState.WaitingForApproval when session.OpenApproval is { } open =>
             $"approval {open.Id}: {open.Request.Quorum}, for step {string.Join(", ", open.Request.StepNumbers)}",
         SessionState.Paused when SessionMachine.OpenQuestion(session) is { Question: var question } open =>
             $"an answer to {(open.IsRollback ? "the rollback of " : "")}step {open.Step.Number} ({open.Step.Name})"
-                + (question.By is { } by ? $" of {by}" : ""),
-        SessionState.Paused => $"a directive ({string.Join(", ", SessionMachine.Directives(session).Select(d => d.Directive.WireName()))}); paused"
+                + (question.By is { } by ? $" from {by}" : ""),
+        SessionState.Paused =>
+            $"an operator action ({string.Join(", ", SessionMachine.Directives(session).Select(d => d.Directive.WireName()))}); paused"
             + By(SessionViews.StoppedBy(session), session.Detail),
         _ when session is { TargetsWaitSince: not null, Placement.Kind: PlacementKind.Seeking or PlacementKind.Held } => locks.IsEmpty
-            ? $"its targets: {string.Join(", ", SessionTargets.Of(session.Plan))}"
-            : string.Join(", ", locks.Select(l => $"target {l.Target}, held by session {l.HeldBySession}")),
+            ? $"locked targets: {string.Join(", ", SessionTargets.Of(session.Plan))}"
+            : string.Join(", ", locks.Select(l => $"target {l.Target}, locked by run {l.HeldBySession}")),
         _ when session.Placement.Kind == PlacementKind.Seeking => session.Placement.NextTryAt > now
-            ? "the wait after a failed assignment"
-            : Gates.ApprovedWorker(session) is { } approved ? $"a worker that fits; on any other than {approved} people are asked again"
-            : "a worker that fits",
-        _ when session.Placement.Kind == PlacementKind.Offered => $"worker {session.Placement.Worker} to acknowledge and pass its pre-flight",
+            ? "the retry delay after a failed assignment"
+            : Gates.ApprovedWorker(session) is { } approved ? $"a matching worker; any worker other than {approved} requires a new approval"
+            : "a matching worker",
+        _ when session.Placement.Kind == PlacementKind.Offered =>
+            $"worker {session.Placement.Worker} to acknowledge the run and pass its pre-flight checks",
         _ when session.Run is { Stop: not null } run => $"step {run.Key.Step} to stop",
         _ when session.Run is { Key.IsRollback: true } run => $"the rollback of step {run.Key.Step} on worker {session.Placement.Worker}",
-        _ when session.Run is { } run && awaitsTurn => $"step {run.Key.Step} to get its turn on worker {session.Placement.Worker}",
+        _ when session.Run is { } run && awaitsTurn => $"a free slot for step {run.Key.Step} on worker {session.Placement.Worker}",
         _ when session.Run is { } run => $"step {run.Key.Step} on worker {session.Placement.Worker}",
-        _ => NextTryAt(session) is null ? "nothing" : $"the wait before step {session.Cursor} is tried again",
+        _ => NextTryAt(session) is null ? "nothing" : $"the retry delay of step {session.Cursor}",
     };
 
     /// <summary>When something is tried again by the clock.</summary>

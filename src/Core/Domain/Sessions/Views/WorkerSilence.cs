@@ -16,10 +16,10 @@ internal static class WorkerSilence
         if (worker is not { InProcess: false, LostAt: { } lostAt }) return null;
         var heard = context.Now - worker.HeardAt;
         if (heard < Least) return null;
-        var since = heard is { } silence ? $"silent for {Seconds(silence)}" : "without a connection";
+        var since = heard is { } silence ? $"not responding (last seen {Seconds(silence)} ago)" : "disconnected";
         var left = lostAt - context.Now;
         var consequence = SessionMachine.AfterLoss(session, context, heard is null ? LossEvidence.Gone : LossEvidence.Silent);
-        return $", which is {since}; unless it is back {(left > TimeSpan.Zero ? "within " + Seconds(left) : "now")}, {consequence}";
+        return $", which is {since}; unless it reconnects {(left > TimeSpan.Zero ? "within " + Seconds(left) : "now")}, {consequence}";
     }
 
     private static string Seconds(TimeSpan time) => string.Create(CultureInfo.InvariantCulture, $"{Math.Ceiling(time.TotalSeconds):0} s");
