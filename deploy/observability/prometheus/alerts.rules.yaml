@@ -7,7 +7,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: 'A Cavra host does not answer its metrics address'
+          summary: 'A Cavra server is not responding on its metrics endpoint'
           runbook_url: docs/guides/incidents.md#cavradown
       - alert: CavraDatabaseUnavailable
         # The first by itself says nothing of a server that can be read and not written, the second nothing of a night without writers.
@@ -15,7 +15,7 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: 'The database cannot be reached or takes no writes: no session moves'
+          summary: 'The database is unreachable or is rejecting writes, so all runs are blocked'
           runbook_url: docs/guides/incidents.md#cavradatabaseunavailable
       - alert: CavraNoWorkers
         # While the database is away nobody knows of workers, and that has an alert of its own.
@@ -23,7 +23,7 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: 'No worker can take a session'
+          summary: 'No workers are available to accept runs'
           runbook_url: docs/guides/incidents.md#cavranoworkers
       - alert: CavraWorkerOffline
         expr: max by (state) (workers_registered{state=~"offline|errored"}) > 0
@@ -37,7 +37,7 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: 'A session in {{ $labels.environment }} has waited {{ $value | humanizeDuration }} for a worker'
+          summary: 'A run in {{ $labels.environment }} has been waiting {{ $value | humanizeDuration }} for a worker'
           runbook_url: docs/guides/incidents.md#cavraqueuestuck
       - alert: CavraAssignmentsFail
         # And at least five: one worker that is killed on a quiet day is every second assignment.
@@ -45,14 +45,14 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: '{{ $value | humanizePercentage }} of assignments fail'
+          summary: '{{ $value | humanizePercentage }} of worker assignments are failing'
           runbook_url: docs/guides/incidents.md#cavraassignmentsfail
       - alert: CavraApprovalWaits
         expr: max(approval_oldest_seconds) > 480
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: 'An approval has waited {{ $value | humanizeDuration }}; in prod it expires after 10 minutes'
+          summary: 'An approval has been pending for {{ $value | humanizeDuration }}; prod approvals expire after 10 minutes'
           runbook_url: docs/guides/incidents.md#cavraapprovalwaits
       # Of six sessions in a quiet hour one late one is a sixth, and no reason to wake anybody: both ask for five bad events too.
       - alert: CavraObjectiveBurnsFast
@@ -60,34 +60,34 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: 'Objective {{ $labels.slo }}: at this rate the budget of 30 days is gone in two'
+          summary: 'SLO {{ $labels.slo }}: at this rate, the 30-day error budget will be exhausted in 2 days'
           runbook_url: docs/guides/incidents.md#cavraobjectiveburnsfast
       - alert: CavraObjectiveBurnsSlowly
         expr: cavra:slo_errors:ratio_rate6h > on(slo) group_left() (6 * (1 - cavra:slo_objective)) and on(slo) cavra:slo_errors:ratio_rate30m > on(slo) group_left() (6 * (1 - cavra:slo_objective)) and on(slo) cavra:slo_bad:increase6h > 4
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: 'Objective {{ $labels.slo }}: at this rate the budget of 30 days is gone in five'
+          summary: 'SLO {{ $labels.slo }}: at this rate, the 30-day error budget will be exhausted in 5 days'
           runbook_url: docs/guides/incidents.md#cavraobjectiveburnsslowly
       - alert: CavraPolicyRefusals
         expr: sum by (policy_id) (increase(sandbox_policy_violations_total[10m])) > 20
         labels: {severity: ticket}
         annotations:
-          summary: 'Rule {{ $labels.policy_id }} has refused {{ $value | humanize }} commands in 10 minutes'
+          summary: 'Policy rule {{ $labels.policy_id }} denied {{ $value | humanize }} commands in the last 10 minutes'
           runbook_url: docs/guides/incidents.md#cavrapolicyrefusals
       - alert: CavraPolicyDataStale
         expr: max(policy_data_stale) == 1
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: 'The newest policy data cannot be used; older ones are in force'
+          summary: 'The latest policy is invalid; an earlier policy is still active'
           runbook_url: docs/guides/incidents.md#cavrapolicydatastale
       - alert: CavraPolicyServiceFails
         expr: sum(rate(policy_opa_failures_total[5m])) > 0
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: 'The policy service gives no usable answer: every step is denied'
+          summary: 'The policy service (OPA) is failing, so all steps are denied'
           runbook_url: docs/guides/incidents.md#cavrapolicyservicefails
       - alert: CavraLeaseGap
         expr: max(credential_lease_gaps) > 0
@@ -101,7 +101,7 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: 'The certificate of {{ $labels.certificate }} ends in {{ $value | humanizeDuration }}'
+          summary: 'The certificate for {{ $labels.certificate }} expires in {{ $value | humanizeDuration }}'
           runbook_url: docs/guides/incidents.md#cavracertificateends
       - alert: CavraHookStartsNothing
         expr: |
@@ -109,48 +109,48 @@ groups:
           or sum by (hook) (increase(hook_waits_total{outcome=~"refused|waited_too_long|rule_changed"}[15m])) > 0
         labels: {severity: ticket}
         annotations:
-          summary: 'Alerts that hook {{ $labels.hook }} is to start runs for start none'
+          summary: 'Webhook {{ $labels.hook }} is failing to start runs for matching alerts'
           runbook_url: docs/guides/incidents.md#cavrahookstartsnothing
       - alert: CavraHookRefuses
         expr: sum by (hook) (increase(hook_deliveries_total{result=~"unauthorized|malformed"}[15m])) > 4
         labels: {severity: ticket}
         annotations:
-          summary: 'Hook {{ $labels.hook }} has turned away {{ $value | humanize }} deliveries in 15 minutes'
+          summary: 'Webhook {{ $labels.hook }} rejected {{ $value | humanize }} deliveries in the last 15 minutes'
           runbook_url: docs/guides/incidents.md#cavrahookrefuses
       - alert: CavraNotificationsStuck
         expr: max by (connector) (notification_outbox_age_seconds) > 300
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: 'Connector {{ $labels.connector }} has taken nothing for {{ $value | humanizeDuration }}'
+          summary: 'Notifications to connector {{ $labels.connector }} have been undelivered for {{ $value | humanizeDuration }}'
           runbook_url: docs/guides/incidents.md#cavranotificationsstuck
       - alert: CavraNotificationsDead
         expr: max by (connector) (notification_dead_letters) > 0
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: '{{ $value }} notification(s) to {{ $labels.connector }} were given up'
+          summary: '{{ $value }} notification(s) to {{ $labels.connector }} failed permanently'
           runbook_url: docs/guides/incidents.md#cavranotificationsdead
       - alert: CavraSocketsDropped
         expr: sum by (reason) (rate(websocket_drops_total{reason=~"too_slow|unavailable"}[5m])) > 0.1
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: 'Event sockets are dropped: {{ $labels.reason }}'
+          summary: 'WebSocket connections are being dropped: {{ $labels.reason }}'
           runbook_url: docs/guides/incidents.md#cavrasocketsdropped
       - alert: CavraMailboxDeep
         expr: max by (instance) (grain_mailbox_depth) > 1000
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: '{{ $value }} calls wait for one grain'
+          summary: '{{ $value }} calls are queued for a single grain'
           runbook_url: docs/guides/incidents.md#cavramailboxdeep
       - alert: CavraRemindersLate
         expr: max(reminder_overdue_seconds) > 180
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: 'A deadline passed {{ $value | humanizeDuration }} ago: deadlines pass unnoticed'
+          summary: 'A reminder is overdue by {{ $value | humanizeDuration }}, so timeouts are not being enforced'
           runbook_url: docs/guides/incidents.md#cavrareminderslate
       - alert: CavraAppendsSlow
         # And at least five of them: after a start the first append is slow, and on a quiet host it is the slowest hundredth for minutes.
@@ -158,18 +158,18 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: 'The slowest hundredth of appends takes {{ $value | humanizeDuration }}'
+          summary: 'The p99 latency of event writes is {{ $value | humanizeDuration }}'
           runbook_url: docs/guides/incidents.md#cavraappendsslow
       - alert: CavraClockStepped
         expr: sum by (instance) (increase(clock_steps_total[10m])) > 0
         labels: {severity: ticket}
         annotations:
-          summary: 'The wall clock of {{ $labels.instance }} jumped'
+          summary: 'The wall clock on {{ $labels.instance }} jumped'
           runbook_url: docs/guides/incidents.md#cavraclockstepped
       - alert: CavraMemoryGrows
         expr: deriv(process_resident_memory_bytes{job="cavra"}[1h]) * 86400 > 2147483648 and process_resident_memory_bytes{job="cavra"} > 1073741824
         for: 30m
         labels: {severity: ticket}
         annotations:
-          summary: '{{ $labels.instance }} grows by {{ $value | humanize1024 }}B a day'
+          summary: 'Memory usage of {{ $labels.instance }} is growing by {{ $value | humanize1024 }}B per day'
           runbook_url: docs/guides/incidents.md#cavramemorygrows

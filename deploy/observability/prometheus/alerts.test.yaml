@@ -13,7 +13,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: cavra, instance: a}
             exp_annotations:
-              summary: 'A Cavra host does not answer its metrics address'
+              summary: 'A Cavra server is not responding on its metrics endpoint'
               runbook_url: docs/guides/incidents.md#cavradown
   - name: CavraDatabaseUnavailable, it takes no writes
     interval: 1m
@@ -27,7 +27,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page}
             exp_annotations:
-              summary: 'The database cannot be reached or takes no writes: no session moves'
+              summary: 'The database is unreachable or is rejecting writes, so all runs are blocked'
               runbook_url: docs/guides/incidents.md#cavradatabaseunavailable
   - name: CavraDatabaseUnavailable, at night, and what is not known then raises nothing
     interval: 1m
@@ -42,7 +42,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page}
             exp_annotations:
-              summary: 'The database cannot be reached or takes no writes: no session moves'
+              summary: 'The database is unreachable or is rejecting writes, so all runs are blocked'
               runbook_url: docs/guides/incidents.md#cavradatabaseunavailable
       - {eval_time: 15m, alertname: CavraNoWorkers, exp_alerts: []}
   - name: CavraNoWorkers
@@ -58,7 +58,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page}
             exp_annotations:
-              summary: 'No worker can take a session'
+              summary: 'No workers are available to accept runs'
               runbook_url: docs/guides/incidents.md#cavranoworkers
   - name: CavraWorkerOffline
     interval: 1m
@@ -84,7 +84,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, environment: prod}
             exp_annotations:
-              summary: 'A session in prod has waited 6m 0s for a worker'
+              summary: 'A run in prod has been waiting 6m 0s for a worker'
               runbook_url: docs/guides/incidents.md#cavraqueuestuck
   - name: CavraAssignmentsFail
     interval: 1m
@@ -98,7 +98,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket}
             exp_annotations:
-              summary: '50% of assignments fail'
+              summary: '50% of worker assignments are failing'
               runbook_url: docs/guides/incidents.md#cavraassignmentsfail
   - name: One lost worker of a quiet day is no ticket about assignments
     interval: 1m
@@ -118,7 +118,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket}
             exp_annotations:
-              summary: 'An approval has waited 10m 0s; in prod it expires after 10 minutes'
+              summary: 'An approval has been pending for 10m 0s; prod approvals expire after 10 minutes'
               runbook_url: docs/guides/incidents.md#cavraapprovalwaits
   - name: CavraObjectiveBurnsFast
     interval: 1m
@@ -132,7 +132,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, slo: session_success}
             exp_annotations:
-              summary: 'Objective session_success: at this rate the budget of 30 days is gone in two'
+              summary: 'SLO session_success: at this rate, the 30-day error budget will be exhausted in 2 days'
               runbook_url: docs/guides/incidents.md#cavraobjectiveburnsfast
   - name: Two late sessions of a quiet night wake nobody
     interval: 1m
@@ -154,7 +154,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, slo: assignment}
             exp_annotations:
-              summary: 'Objective assignment: at this rate the budget of 30 days is gone in five'
+              summary: 'SLO assignment: at this rate, the 30-day error budget will be exhausted in 5 days'
               runbook_url: docs/guides/incidents.md#cavraobjectiveburnsslowly
   - name: CavraPolicyRefusals
     interval: 1m
@@ -167,7 +167,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, policy_id: deny.rm-rf}
             exp_annotations:
-              summary: 'Rule deny.rm-rf has refused 45 commands in 10 minutes'
+              summary: 'Policy rule deny.rm-rf denied 45 commands in the last 10 minutes'
               runbook_url: docs/guides/incidents.md#cavrapolicyrefusals
   - name: CavraPolicyDataStale
     interval: 1m
@@ -180,7 +180,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket}
             exp_annotations:
-              summary: 'The newest policy data cannot be used; older ones are in force'
+              summary: 'The latest policy is invalid; an earlier policy is still active'
               runbook_url: docs/guides/incidents.md#cavrapolicydatastale
   - name: CavraPolicyServiceFails
     interval: 1m
@@ -193,7 +193,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page}
             exp_annotations:
-              summary: 'The policy service gives no usable answer: every step is denied'
+              summary: 'The policy service (OPA) is failing, so all steps are denied'
               runbook_url: docs/guides/incidents.md#cavrapolicyservicefails
   - name: CavraLeaseGap
     interval: 1m
@@ -219,7 +219,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, connector: pager}
             exp_annotations:
-              summary: 'Connector pager has taken nothing for 15m 0s'
+              summary: 'Notifications to connector pager have been undelivered for 15m 0s'
               runbook_url: docs/guides/incidents.md#cavranotificationsstuck
   - name: CavraNotificationsDead
     interval: 1m
@@ -232,7 +232,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, connector: pager}
             exp_annotations:
-              summary: '2 notification(s) to pager were given up'
+              summary: '2 notification(s) to pager failed permanently'
               runbook_url: docs/guides/incidents.md#cavranotificationsdead
   - name: CavraSocketsDropped
     interval: 1m
@@ -245,7 +245,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, reason: too_slow}
             exp_annotations:
-              summary: 'Event sockets are dropped: too_slow'
+              summary: 'WebSocket connections are being dropped: too_slow'
               runbook_url: docs/guides/incidents.md#cavrasocketsdropped
   - name: CavraMailboxDeep
     interval: 1m
@@ -258,7 +258,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, instance: a}
             exp_annotations:
-              summary: '2000 calls wait for one grain'
+              summary: '2000 calls are queued for a single grain'
               runbook_url: docs/guides/incidents.md#cavramailboxdeep
   - name: CavraRemindersLate
     interval: 1m
@@ -271,7 +271,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page}
             exp_annotations:
-              summary: 'A deadline passed 10m 0s ago: deadlines pass unnoticed'
+              summary: 'A reminder is overdue by 10m 0s, so timeouts are not being enforced'
               runbook_url: docs/guides/incidents.md#cavrareminderslate
   - name: CavraAppendsSlow
     interval: 1m
@@ -286,7 +286,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket}
             exp_annotations:
-              summary: 'The slowest hundredth of appends takes 991.7ms'
+              summary: 'The p99 latency of event writes is 991.7ms'
               runbook_url: docs/guides/incidents.md#cavraappendsslow
   - name: A slow append each minute of a quiet host is no ticket
     interval: 1m
@@ -307,7 +307,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, instance: a}
             exp_annotations:
-              summary: 'The wall clock of a jumped'
+              summary: 'The wall clock on a jumped'
               runbook_url: docs/guides/incidents.md#cavraclockstepped
   - name: CavraMemoryGrows
     interval: 1m
@@ -320,7 +320,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, job: cavra, instance: a}
             exp_annotations:
-              summary: 'a grows by 4.023GiB a day'
+              summary: 'Memory usage of a is growing by 4.023GiB per day'
               runbook_url: docs/guides/incidents.md#cavramemorygrows
   - name: CavraCertificateEnds
     interval: 1m
@@ -336,7 +336,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, certificate: agent_port}
             exp_annotations:
-              summary: 'The certificate of agent_port ends in 3h 0m 0s'
+              summary: 'The certificate for agent_port expires in 3h 0m 0s'
               runbook_url: docs/guides/incidents.md#cavracertificateends
   - name: CavraHookStartsNothing
     interval: 1m
@@ -352,7 +352,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, hook: disks}
             exp_annotations:
-              summary: 'Alerts that hook disks is to start runs for start none'
+              summary: 'Webhook disks is failing to start runs for matching alerts'
               runbook_url: docs/guides/incidents.md#cavrahookstartsnothing
   - name: CavraHookRefuses
     interval: 1m
@@ -365,5 +365,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, hook: disks}
             exp_annotations:
-              summary: 'Hook disks has turned away 15 deliveries in 15 minutes'
+              summary: 'Webhook disks rejected 15 deliveries in the last 15 minutes'
               runbook_url: docs/guides/incidents.md#cavrahookrefuses

@@ -16,10 +16,13 @@ public sealed partial class OptionsPageTests
         var page = new StringBuilder("""
             # Options
 
-            Made from the code (`CAVRA_WRITE_DOCS=1 ./cavra test OptionsPage`). Every option is an environment variable or a key of the JSON file in `--config FILE`,
-            where `CAVRA_APPROVALS__SLA__PROD` is `{"Approvals": {"Sla": {"Prod": "10m"}}}`. The environment wins. Durations: `90s`, `10m`, `1h30m`.
+            Generated from the code (`CAVRA_WRITE_DOCS=1 ./cavra test OptionsPage`).
 
-            | option | default | allowed | meaning |
+            Set each option as an environment variable or in the JSON file that you pass with `--config FILE`. For example,
+            `CAVRA_APPROVALS__SLA__PROD=10m` is equivalent to `{"Approvals": {"Sla": {"Prod": "10m"}}}`. Environment variables take precedence.
+            Write durations as `90s`, `10m` or `1h30m`.
+
+            | Option | Default | Allowed values | Description |
             |---|---|---|---|
 
             """);
@@ -30,19 +33,25 @@ public sealed partial class OptionsPageTests
         page.Append(
             """
 
-            In the file only: `FeatureFlags` (first values by name), `Directory:Subjects` (a list of `{name, tenant, roles, active}` for quorums),
-            `Connectors` ([notifications](../guides/notifications.md)). Traces: `OTEL_EXPORTER_OTLP_ENDPOINT` and the other standard variables.
+            Set these sections in the configuration file:
+
+            - `FeatureFlags`: the initial value of each feature flag, by name.
+            - `Directory:Subjects`: the users that approval quorums draw on, as a list of `{name, tenant, roles, active}`.
+            - `Connectors`: see [notifications](../guides/notifications.md).
+
+            To export traces, set `OTEL_EXPORTER_OTLP_ENDPOINT` and the other standard OpenTelemetry variables.
 
             The `Serilog` section adds log sinks and sets levels per category, in the file or as `CAVRA_SERILOG__...` variables ([logging](../guides/logging.md)).
             It also applies to workers, and SIGHUP reloads it.
 
-            The client takes an API's address from `CAVRA_API` and a token from `CAVRA_TOKEN`, else both from the installation that `cavra up` runs in this folder.
+            The CLI reads the server URL from `CAVRA_API` and the token from `CAVRA_TOKEN`. If they are not set, it uses the instance that
+            `cavra up` started in the current directory.
 
-            ## The worker's own
+            ## Worker options
 
-            Arguments win over variables. Default paths are in the data directory.
+            Command-line arguments take precedence over environment variables. Default paths are in the data directory.
 
-            | option | argument | default | allowed | meaning |
+            | Option | Argument | Default | Allowed values | Description |
             |---|---|---|---|---|
 
             """);
@@ -52,12 +61,12 @@ public sealed partial class OptionsPageTests
             );
         page.Append("""
 
-            ## A connector's fields
+            ## Connector fields
 
-            Each connector of the section `Connectors` ([notifications](../guides/notifications.md)) has some of these. A field that ends in `_env` names an environment
-            variable; the same with `_file` names a file of one line.
+            These fields configure the entries of the `Connectors` section (see [notifications](../guides/notifications.md)). A field that ends in
+            `_env` holds the name of an environment variable. To read the value from a one-line file instead, replace `_env` with `_file`.
 
-            | field | types | meaning |
+            | Field | Connector types | Description |
             |---|---|---|
 
             """);

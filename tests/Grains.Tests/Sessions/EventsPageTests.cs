@@ -16,11 +16,14 @@ public sealed class EventsPageTests
         var page = new StringBuilder("""
             # Events
 
-            Made from the code (`CAVRA_WRITE_DOCS=1 ./cavra test EventsPage`).
+            Generated from the code (`CAVRA_WRITE_DOCS=1 ./cavra test EventsPage`).
 
-            Read the events of a run with `GET /api/v1/executions/{id}/events`, or live over `/ws/executions/{id}`. They are numbered 1, 2, 3, ... without a gap.
-            An event has `event`, `event_id`, `session_id`, `step_number` (or null), `timestamp`, `payload` and `meta`, and `from`, `to` and `reason` when it
-            changes the run's state. `detail` explains it in words. Ignore event types and fields that you do not know: later releases may add some.
+            Get a run's events with `GET /api/v1/executions/{id}/events`, or stream them from the WebSocket `/ws/executions/{id}`.
+            Events are numbered consecutively, starting at 1.
+
+            Every event has the fields `event`, `event_id`, `session_id` (the run ID), `step_number` (or null), `timestamp`, `payload` and `meta`.
+            Events that change the run's state also have `from`, `to` and `reason`. The `detail` field is a human-readable explanation.
+            Later releases may add event types and fields, so ignore any that you do not recognize.
 
 
             """);
@@ -32,7 +35,7 @@ public sealed class EventsPageTests
             .Select(f => f.Key)
             .Order()
             .ToList();
-        page.Append("## Fields of several events\n\n");
+        page.Append("## Common payload fields\n\n");
         foreach (var (name, text) in shared) page.Append($"- `{name}`: {text}\n");
         page.Append('\n');
         foreach (var (name, type) in EventTypesByName())

@@ -15,21 +15,21 @@ internal abstract record GateEvent : MovingEvent
     public required string Quorum { get; init; }
 }
 
-/// <summary>A gate opened: people must approve.</summary>
+/// <summary>Approval was requested for one or more steps.</summary>
 internal sealed record ApprovalRequested : GateEvent
 {
     public override string Type => EventTypes.ApprovalRequested;
 
-    /// <summary>The plan's gate, from 0; -1 for the approval of a retry.</summary>
+    /// <summary>Zero-based index of the approval gate in the plan, or -1 for the approval of a retry.</summary>
     public required int Gate { get; init; }
 
-    /// <summary>The attempt of each covered step.</summary>
+    /// <summary>The attempt number of each step that the approval covers.</summary>
     public required ImmutableArray<int> Attempts { get; init; }
     public required DateTimeOffset ExpiresAt { get; init; }
     public ApprovalId? EscalatedFrom { get; init; }
     public ImmutableArray<RuleHit> Rules { get; init; } = [];
 
-    /// <summary>The targets that it has only looked at are free for others until people have decided.</summary>
+    /// <summary>True if locks on targets that the run has only read are released while the approval is pending.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool GivesTargetsBack { get; init; }
 }
@@ -40,7 +40,7 @@ internal sealed record ApprovalNotified : GateEvent
     public override string Type => EventTypes.ApprovalNotified;
 }
 
-/// <summary>Someone voted.</summary>
+/// <summary>An approver voted to approve or reject.</summary>
 internal sealed record ApprovalVoted : GateEvent
 {
     public override string Type => EventTypes.ApprovalVote;
@@ -59,23 +59,23 @@ internal sealed record ApprovalVoted : GateEvent
     public bool Approved { get => Vote.Approved; init => Vote = Vote with { Approved = value }; }
     public string? Notes { get => Vote.Notes; init => Vote = Vote with { Notes = value }; }
 
-    /// <summary>When the person voted; the event may be later.</summary>
+    /// <summary>When the vote was cast. The event may be recorded later.</summary>
     [JsonRequired]
     public DateTimeOffset VotedAt { get => Vote.At; init => Vote = Vote with { At = value }; }
 
     /// <summary>The voter's roles and groups.</summary>
     public ImmutableArray<string> Held { get => Vote.Held; init => Vote = Vote with { Held = value }; }
 
-    /// <summary>The person behind a program's vote.</summary>
+    /// <summary>The owner of the service account that cast the vote.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Owner { get => Vote.Owner; init => Vote = Vote with { Owner = value }; }
 
-    /// <summary>The break-glass under which an admin voted.</summary>
+    /// <summary>The break-glass request under which an admin voted.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? BreakGlass { get => Vote.BreakGlass; init => Vote = Vote with { BreakGlass = value }; }
 }
 
-/// <summary>People, or the rules, decided a gate.</summary>
+/// <summary>The request was approved or rejected, either by approvers or automatically.</summary>
 internal sealed record ApprovalResolved : GateEvent
 {
     public override string Type => EventTypes.ApprovalResolved;
@@ -87,12 +87,12 @@ internal sealed record ApprovalResolved : GateEvent
     public string? DecidedBy { get; init; }
     public required DateTimeOffset DecidedAt { get; init; }
 
-    /// <summary>The break-glass under which an admin's vote replaced the quorum.</summary>
+    /// <summary>The break-glass request that allowed an admin's vote to replace the quorum.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? BreakGlass { get; init; }
 }
 
-/// <summary>A gate ended undecided: <c>sla</c> (people can decide the successor) or <c>voided</c>.</summary>
+/// <summary>The approval ended without a decision. The reason is <c>sla</c> (it timed out and a new approval replaces it) or <c>voided</c>.</summary>
 internal sealed record ApprovalExpired : GateEvent
 {
     public override string Type => EventTypes.ApprovalExpired;
@@ -101,8 +101,8 @@ internal sealed record ApprovalExpired : GateEvent
 }
 
 /// <summary>
-/// Policy's decision on one command, taken just before it may be sent: the durable record of the command. With <c>allow</c> (or a gate that was
-/// decided in favour) the command goes to the worker that holds the session.
+/// The policy was evaluated for a command just before dispatch. This event is the durable record of the command. If the verdict is <c>allow</c> or
+/// the step was approved, the command is sent to the run's worker.
 /// </summary>
 internal sealed record PolicyDecided : MovingEvent
 {
@@ -110,34 +110,34 @@ internal sealed record PolicyDecided : MovingEvent
     public required Verdict Verdict { get; init; }
     public ImmutableArray<RuleHit> Rules { get; init; } = [];
 
-    /// <summary>Digest of the policy data that decided.</summary>
+    /// <summary>Digest of the policy that was evaluated.</summary>
     public required string Revision { get; init; }
 
-    /// <summary>Digest of what will run.</summary>
+    /// <summary>Digest of the step that will run.</summary>
     public required string Digest { get; init; }
     public required int Attempt { get; init; }
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRollback { get; init; }
 
-    /// <summary>Approvals that cover it.</summary>
+    /// <summary>The approvals that cover the command.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<ApprovalId>? Approvals { get; init; }
 
-    /// <summary>The assignment that gets the command; null when it is denied.</summary>
+    /// <summary>The assignment that receives the command, or null if the command is denied.</summary>
     public AssignmentId? AssignmentId { get; init; }
 
     /// <summary>
-    /// Declared targets: with an assignment, those that the command acts on; without one, all that the session waits for before it gets one.
+    /// With an assignment, the targets that the command acts on. Without one, all targets that the run must lock before it is assigned.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<string>? Targets { get; init; }
 
-    /// <summary>While it waits for targets: until when it keeps its worker's place.</summary>
+    /// <summary>How long the run keeps its worker slot while it waits for target locks, as a timestamp.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? WaitUntil { get; init; }
 
-    /// <summary>When its result must be there.</summary>
+    /// <summary>Deadline for the command's result.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? ResultBy { get; init; }
 }

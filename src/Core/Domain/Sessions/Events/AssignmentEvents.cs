@@ -6,19 +6,19 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Domain.Sessions.Events;
 
-/// <summary>A worker was chosen and must acknowledge by <see cref="AckBy"/>.</summary>
+/// <summary>The run was assigned to a worker, which must acknowledge it by <c>ack_by</c>.</summary>
 internal sealed record SessionAssigned : ReasonedEvent
 {
     public override string Type => EventTypes.SessionAssigned;
     public required WorkerId WorkerId { get; init; }
     public required AssignmentId AssignmentId { get; init; }
 
-    /// <summary>The fence: rises with every assignment of the session.</summary>
+    /// <summary>Fencing token that increases with each assignment of the run.</summary>
     public required int Attempt { get; init; }
     public required TransportChannel TransportChannel { get; init; }
     public required DateTimeOffset AckBy { get; init; }
 
-    /// <summary>The worker can stop a step between its hosts.</summary>
+    /// <summary>True if the worker can stop a step between hosts.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool StopsBetweenHosts { get; init; }
 }
@@ -40,7 +40,7 @@ internal enum AssignmentFailure
     WorkerLost,
 }
 
-/// <summary>An assignment failed. The session is queued again, or the next event ends it.</summary>
+/// <summary>An assignment failed. The run is queued again, or the next event ends it.</summary>
 internal sealed record SessionAssignmentFailed : MovingEvent
 {
     public override string Type => EventTypes.SessionAssignmentFailed;
@@ -49,24 +49,21 @@ internal sealed record SessionAssignmentFailed : MovingEvent
     public required int Attempt { get; init; }
     public required AssignmentFailure Reason { get; init; }
 
-    /// <summary>Attempts used so far.</summary>
+    /// <summary>Number of assignment attempts so far.</summary>
     public required int RetryCount { get; init; }
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<PreflightCheck>? Checks { get; init; }
 
-    /// <summary>When the next attempt starts; null after the last one.</summary>
+    /// <summary>When the next attempt starts, or null after the last attempt.</summary>
     public DateTimeOffset? NextTryAt { get; init; }
 
-    /// <summary>When the session leaves the queue; null after the last attempt.</summary>
+    /// <summary>When the run times out in the queue, or null after the last attempt.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? GiveUpAt { get; init; }
 }
 
-/// <summary>
-/// The worker is gone, or (<see cref="Fenced"/>) so far out of reach that it may do nothing more for this session: its assignment ends and its
-/// results are refused from now on.
-/// </summary>
+/// <summary>The worker was lost. If <c>fenced</c> is true, its assignment has ended and its later results for this run are rejected.</summary>
 internal sealed record WorkerLost : SessionEvent
 {
     /// <summary>The reason when a worker was told to stop.</summary>
@@ -80,17 +77,18 @@ internal sealed record WorkerLost : SessionEvent
     public required AssignmentId AssignmentId { get; init; }
 
     /// <summary>
-    /// <c>lost</c>, <c>unresponsive</c> (no result in time) or <c>restarted</c> (the step's outcome is unknown). While the session waits for people
-    /// also <c>stopped</c> (the worker was told to) or <c>released</c> (another session needed the place, or the worker had lost this one).
+    /// <c>lost</c>, <c>unresponsive</c> (the result timed out) or <c>restarted</c> (the step's outcome is unknown). While the run is waiting for a
+    /// person, it can also be <c>stopped</c> (the worker was shut down) or <c>released</c> (another run needed the slot, or the worker no longer had
+    /// this run).
     /// </summary>
     public required string Reason { get; init; }
     public required bool Fenced { get; init; }
 
-    /// <summary>The worker stopped answering during a step without closing its connection, so the step may still be running.</summary>
+    /// <summary>True if the worker stopped responding during a step without closing its connection. The step may still be running.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Silent { get; init; }
 
-    /// <summary>The worker restarted and confirmed that no process of the step is left on its machine.</summary>
+    /// <summary>True if the worker restarted and confirmed that none of the step's processes are still running on its machine.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ProcessesStopped { get; init; }
 
@@ -98,7 +96,7 @@ internal sealed record WorkerLost : SessionEvent
     internal bool IsPlanned() => Reason is Stopped or Released;
 }
 
-/// <summary>A lost worker is back, and reports the outcome of the step that it ran.</summary>
+/// <summary>A lost worker reconnected and reported the outcome of its step.</summary>
 internal sealed record WorkerRecovered : SessionEvent
 {
     public override string Type => EventTypes.WorkerRecovered;
@@ -117,11 +115,11 @@ internal sealed record WorkerRecovered : SessionEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRollback { get; init; }
 
-    /// <summary>What became of the step's hosts, while nothing has gone on without knowing.</summary>
+    /// <summary>The outcome on each host. Present only if the run has not continued in the meantime.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<HostProgress> Hosts { get; init; }
 
-    /// <summary>The worker restarted and confirmed that no process of the step is left on its machine.</summary>
+    /// <summary>True if the worker restarted and confirmed that none of the step's processes are still running on its machine.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ProcessesStopped { get; init; }
 }

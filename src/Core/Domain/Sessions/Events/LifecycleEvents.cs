@@ -4,7 +4,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Events;
 
-/// <summary>The first event, with everything that never changes. The plan is stored once by its digest.</summary>
+/// <summary>The run was created. This first event contains the run's immutable properties. The plan is stored separately, by digest.</summary>
 internal sealed record SessionCreated : SessionEvent
 {
     public override string Type => EventTypes.SessionCreated;
@@ -15,23 +15,23 @@ internal sealed record SessionCreated : SessionEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? RequestedByOwner { get; init; }
 
-    /// <summary>The break-glass that allowed the start.</summary>
+    /// <summary>The break-glass request that allowed the run to start.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? BreakGlass { get; init; }
 
-    /// <summary>What requested the run, and why; null for a person who gave no reason.</summary>
+    /// <summary>What triggered the run and why. Null if a user started it without giving a reason.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SessionOrigin? Origin { get; init; }
 
-    /// <summary>The runbook's inputs; null for none, or for more than is kept.</summary>
+    /// <summary>The input values. Null if there are none or they are too large to store.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public GivenInputs? Inputs { get; init; }
 
-    /// <summary>Who requested it in which groups, and on which hosts it acts; absent from runs of earlier releases.</summary>
+    /// <summary>The requester's groups and the hosts that the run acts on. Absent for runs created by earlier releases.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RunFacts? Facts { get; init; }
 
-    /// <summary>The investigation or paused run that it belongs to; absent for a run of its own.</summary>
+    /// <summary>The investigation or paused run that this run belongs to. Absent for a standalone run.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SessionId? ParentId { get; init; }
     public string? IdempotencyKey { get; init; }
@@ -47,26 +47,26 @@ internal sealed record SessionCreated : SessionEvent
     public required int StepCount { get; init; }
     public required bool UseWorkers { get; init; }
 
-    /// <summary>The parent (W3C) of all spans of the session.</summary>
+    /// <summary>The W3C trace context that is the parent of all the run's spans.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Traceparent { get; init; }
 }
 
-/// <summary>The session waits for a worker; in a rollback without one, its state stays as it is.</summary>
+/// <summary>The run is waiting for a worker. If it needs the worker for a rollback, its state does not change.</summary>
 internal sealed record SessionQueued : ReasonedEvent
 {
     public override string Type => EventTypes.SessionQueued;
 
-    /// <summary>When it stops waiting.</summary>
+    /// <summary>When the run times out in the queue.</summary>
     public required DateTimeOffset GiveUpAt { get; init; }
 }
 
-/// <summary>The session waits for a directive. The reason is null when an operator paused it, or when a step asks.</summary>
+/// <summary>The run is paused and waiting for an operator. The reason is null if an operator paused it or a manual step needs an answer.</summary>
 internal sealed record SessionPaused : ReasonedEvent
 {
     public override string Type => EventTypes.SessionPaused;
 
-    /// <summary>Whether it waits for a person who takes the step back; the rollback goes on with the answer.</summary>
+    /// <summary>True if the run is waiting for a manual rollback. The rollback continues after someone answers.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRollback { get; init; }
 
@@ -75,40 +75,40 @@ internal sealed record SessionPaused : ReasonedEvent
     public DateTimeOffset? RollbackIfStoppedBy { get; init; }
 }
 
-/// <summary>A paused session continues.</summary>
+/// <summary>A paused run was resumed.</summary>
 internal sealed record SessionResumed : ReasonedEvent
 {
     public override string Type => EventTypes.SessionResumed;
 
-    /// <summary>The next step; one past the last when none is left.</summary>
+    /// <summary>The number of the next step, or the last step's number plus one if no steps remain.</summary>
     public required int NextStep { get; init; }
 }
 
 /// <summary>
-/// An operator's word: retry, rollback, cancel or resume; also <c>pause</c>, when it takes effect after the running step, and a manual
-/// <c>rollback</c> that must stop the running step first.
+/// An operator requested a retry, rollback, cancel or resume. Also recorded for a <c>pause</c> that takes effect after the running step, and for a
+/// manual <c>rollback</c> that must stop the running step first.
 /// </summary>
 internal sealed record SessionDirective : SessionEvent
 {
     public override string Type => EventTypes.SessionDirective;
     public required string Directive { get; init; }
 
-    /// <summary>The operator's words.</summary>
+    /// <summary>The reason that the operator gave.</summary>
     public required string Reason { get; init; }
 
-    /// <summary>For a rollback of one step: its number.</summary>
+    /// <summary>The step number, if only one step is rolled back.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? RollbackStep { get; init; }
 
-    /// <summary>The deadline for stopping the running step first.</summary>
+    /// <summary>Deadline for stopping the running step.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? StopBy { get; init; }
 
-    /// <summary>True when it takes effect after the running step. A pause with a deadline ends that step.</summary>
+    /// <summary>True if the action takes effect after the running step. A pause with a deadline stops that step.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AfterStep { get; init; }
 
-    /// <summary>In a group of steps for one host after the other: the hosts that have begun get all of them first.</summary>
+    /// <summary>In a rolling update, true if the hosts in progress finish all of their steps first.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AfterHost { get; init; }
 }
@@ -116,24 +116,24 @@ internal sealed record SessionDirective : SessionEvent
 /// <summary>The session ends.</summary>
 internal abstract record EndingEvent : ReasonedEvent
 {
-    /// <summary>Credential leases that were not proven over by then; the ledger has their end.</summary>
+    /// <summary>Credential leases whose revocation was not confirmed when the run ended. The lease ledger records when they end.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<string>? OpenLeases { get; init; }
 }
 
-/// <summary>Ended well.</summary>
+/// <summary>The run completed.</summary>
 internal sealed record SessionCompleted : EndingEvent
 {
     public override string Type => EventTypes.SessionCompleted;
 }
 
-/// <summary>Ended badly.</summary>
+/// <summary>The run failed.</summary>
 internal sealed record SessionFailed : EndingEvent
 {
     public override string Type => EventTypes.SessionFailed;
 }
 
-/// <summary>Ended by an operator or a backout.</summary>
+/// <summary>The run was cancelled by an operator or a backout.</summary>
 internal sealed record SessionCancelled : EndingEvent
 {
     public override string Type => EventTypes.SessionCancelled;

@@ -53,7 +53,7 @@ internal abstract record MovingEvent : SessionEvent
 /// <summary>A moving event whose <c>reason</c> is one of the session's reasons.</summary>
 internal abstract record ReasonedEvent : MovingEvent
 {
-    /// <summary>Why; null when nothing is wrong.</summary>
+    /// <summary>The reason for the run's state, or null if nothing went wrong.</summary>
     public SessionReason? Reason { get; init; }
 
     /// <inheritdoc/>

@@ -5,23 +5,23 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Domain.Sessions.Events;
 
-/// <summary>The values from earlier steps are known: they are part of what runs and is approved.</summary>
+/// <summary>Values from earlier steps were substituted into the step. They are part of the command that is approved and run.</summary>
 internal sealed record StepFilled : SessionEvent
 {
     public override string Type => EventTypes.StepFilled;
 
     /// <summary>
-    /// The attempt that runs with these values. Another one than before, when others had been in place: their approval does not count for these.
+    /// The attempt that uses these values. If they replace earlier values, the attempt number changes and earlier approvals no longer apply.
     /// </summary>
     public required int Attempt { get; init; }
     public required ImmutableArray<NamedValue> Values { get; init; }
 
-    /// <summary>The OPA judges the step before anything else happens.</summary>
+    /// <summary>True if OPA must evaluate the step before it can proceed.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AwaitsOpinion { get; init; }
 }
 
-/// <summary>The step does not run, because its condition does not hold.</summary>
+/// <summary>The step was skipped because its condition is false.</summary>
 internal sealed record StepSkipped : SessionEvent
 {
     public override string Type => EventTypes.StepSkipped;
@@ -30,19 +30,19 @@ internal sealed record StepSkipped : SessionEvent
     public required string Detail { get; init; }
 }
 
-/// <summary>The worker began the step.</summary>
+/// <summary>The worker started the step.</summary>
 internal sealed record StepStarted : SessionEvent
 {
     public override string Type => EventTypes.StepStarted;
     public required int Attempt { get; init; }
 }
 
-/// <summary>A piece of a run's output.</summary>
+/// <summary>A chunk of a step's output.</summary>
 internal sealed record StepOutput : SessionEvent
 {
     public override string Type => EventTypes.StepOutput;
 
-    /// <summary>1, 2, 3, ... within the run, without gap.</summary>
+    /// <summary>Sequence number of the chunk within the attempt, starting at 1 with no gaps.</summary>
     public required long StreamSeq { get; init; }
 
     /// <summary>stdout, stderr or status.</summary>
@@ -53,20 +53,20 @@ internal sealed record StepOutput : SessionEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRollback { get; init; }
 
-    /// <summary>Bytes of stdout and stderr before this piece.</summary>
+    /// <summary>Number of stdout and stderr bytes before this chunk.</summary>
     public required long Offset { get; init; }
 
-    /// <summary>The host that printed it, for a step on hosts.</summary>
+    /// <summary>The host that produced the output, if the step runs on hosts.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Host { get; init; }
 }
 
-/// <summary>New states of the step's hosts. Numbered together with the output, so that both keep their order.</summary>
+/// <summary>The state of one or more of the step's hosts changed. These events share a sequence with output chunks to preserve their order.</summary>
 internal sealed record StepHosts : SessionEvent
 {
     public override string Type => EventTypes.StepHosts;
 
-    /// <summary>Its number among the pieces of output.</summary>
+    /// <summary>Position in the sequence of output chunks.</summary>
     public required long StreamSeq { get; init; }
     public required int Attempt { get; init; }
 
@@ -89,7 +89,7 @@ internal abstract record RunEnded : SessionEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Truncated { get; init; }
 
-    /// <summary>What was masked in the output, by rule.</summary>
+    /// <summary>The redactions applied to the output, by rule.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<RedactionHit>? Redactions { get; init; }
 
@@ -97,16 +97,16 @@ internal abstract record RunEnded : SessionEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Detail { get; init; }
 
-    /// <summary>Values for later steps.</summary>
+    /// <summary>Output values that later steps can use.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<NamedValue> Outputs { get; init; }
 
-    /// <summary>Files that are stored with the run.</summary>
+    /// <summary>Artifacts that are stored with the run.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<KeptFile> KeptFiles { get; init; }
 }
 
-/// <summary>The step ended as expected.</summary>
+/// <summary>The step succeeded.</summary>
 internal sealed record StepCompleted : RunEnded
 {
     public override string Type => EventTypes.StepCompleted;
@@ -133,19 +133,19 @@ internal enum RetryGate
     None,
 }
 
-/// <summary>The step will run again, as a new attempt.</summary>
+/// <summary>The step will be retried as a new attempt.</summary>
 internal sealed record StepRetrying : SessionEvent
 {
     public override string Type => EventTypes.StepRetrying;
 
-    /// <summary>The new attempt.</summary>
+    /// <summary>The number of the new attempt.</summary>
     public required int Attempt { get; init; }
 
-    /// <summary>Why the last one failed.</summary>
+    /// <summary>Why the previous attempt failed.</summary>
     public StepReason? Reason { get; init; }
     public required RetryGate Approval { get; init; }
 
-    /// <summary>The runbook's own retry, not an operator's.</summary>
+    /// <summary>True if the runbook's retry setting triggered the retry, false if an operator did.</summary>
     public required bool Automatic { get; init; }
     public DateTimeOffset? NextTryAt { get; init; }
 }
@@ -171,19 +171,21 @@ internal abstract record LeaseEvent : SessionEvent
     public bool IsRollback { get; init; }
 }
 
-/// <summary>A run's credential was leased on the worker.</summary>
+/// <summary>The worker leased a credential for a step.</summary>
 internal sealed record CredentialLeased : LeaseEvent
 {
     public override string Type => EventTypes.CredentialLeased;
 }
 
-/// <summary>A lease is proven over.</summary>
+/// <summary>A credential lease was confirmed to have ended.</summary>
 internal sealed record CredentialRevoked : LeaseEvent
 {
     public override string Type => EventTypes.CredentialRevoked;
 }
 
-/// <summary>A certificate was signed, by which the run's worker logs in at a host. sshd logs its serial and fingerprint with the login.</summary>
+/// <summary>
+/// An SSH certificate was issued for the run's worker to log in to a host. sshd logs its serial number and fingerprint with the login.
+/// </summary>
 internal sealed record CertificateIssued : SessionEvent
 {
     public override string Type => EventTypes.CertificateIssued;
@@ -192,26 +194,26 @@ internal sealed record CertificateIssued : SessionEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRollback { get; init; }
 
-    /// <summary>The host that the command is for.</summary>
+    /// <summary>The host that the command runs on.</summary>
     public required string Host { get; init; }
 
-    /// <summary>Where the certificate logs in: that host, or a jump host on the way to it.</summary>
+    /// <summary>The host that the certificate is used to log in to: the target host or a jump host.</summary>
     public required string Login { get; init; }
 
-    /// <summary>As whom.</summary>
+    /// <summary>The user to log in as.</summary>
     public required string Account { get; init; }
 
-    /// <summary>As sshd writes it; too long for a number in some languages.</summary>
+    /// <summary>The serial number as sshd logs it. It is a string because it is too large for some languages' number types.</summary>
     public required string Serial { get; init; }
 
-    /// <summary>Of the worker's key.</summary>
+    /// <summary>Fingerprint of the worker's key.</summary>
     public required string Fingerprint { get; init; }
 
-    /// <summary>Of the SSH CAs that signed it.</summary>
+    /// <summary>Fingerprints of the SSH CAs that signed the certificate.</summary>
     public required ImmutableArray<string> Authorities { get; init; }
     public required DateTimeOffset ValidUntil { get; init; }
 
-    /// <summary>The signing request's id in Vault's audit log, if Vault is the CA.</summary>
+    /// <summary>The ID of the signing request in Vault's audit log, if Vault is the CA.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? VaultRequestId { get; init; }
 }
@@ -227,22 +229,22 @@ internal enum AfterRollback
     Pause,
 }
 
-/// <summary>The rollback of one step begins. The first one changes the session's state and lists all steps.</summary>
+/// <summary>A step's rollback started. The first of these events changes the run's state and lists all steps to roll back.</summary>
 internal sealed record RollbackStarted : ReasonedEvent
 {
     public override string Type => EventTypes.RollbackStarted;
     public required int Attempt { get; init; }
 
-    /// <summary>Steps to be rolled back from here on, in order.</summary>
+    /// <summary>The remaining steps to roll back, in order.</summary>
     public required ImmutableArray<int> StepNumbers { get; init; }
     public required AfterRollback Then { get; init; }
 
-    /// <summary>The reason of the pause that follows.</summary>
+    /// <summary>The reason for the pause that follows the rollback.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SessionReason? Cause { get; init; }
 }
 
-/// <summary>The rollback of one step ended.</summary>
+/// <summary>A step's rollback finished.</summary>
 internal sealed record RollbackCompleted : RunEnded
 {
     public override string Type => EventTypes.RollbackCompleted;
