@@ -165,7 +165,7 @@ public sealed class GrainClientWorkerTests(GatewayCluster gateway) : IClassFixtu
 
         Should.Throw<SettingException>(() => new GatewayCertificates(certificates, sharedCa.WorkerGateway!)).Message.ShouldContain("separate CAs");
         Should.Throw<SettingException>(() => ReadCluster(settings.Where(s => !s.Key.StartsWith("CLUSTER:TLS", StringComparison.Ordinal))))
-            .Message.ShouldStartWith("CAVRA_CLUSTER__ACCEPT_WORKERS needs TLS");
+            .Message.ShouldStartWith("CAVRA_CLUSTER__ACCEPT_WORKERS requires TLS");
     }
 
     private static ClusterSettings ReadCluster(IEnumerable<KeyValuePair<string, string>> settings) =>

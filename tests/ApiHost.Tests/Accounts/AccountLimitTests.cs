@@ -14,7 +14,7 @@ public sealed class AccountLimitTests(ApiFixture fixture)
         var account = await tenant.Account("ci", "account", ("runbooks", new[] { "rb-harm*" }), ("environments", new[] { "dev" }));
         var other = await tenant.Start(gated, "INC-2");
 
-        (await account.Start(gated)).ShouldBeProblem(403, "account_scope")["detail"].GetString()!.ShouldContain("may not run rb-gated");
+        (await account.Start(gated)).ShouldBeProblem(403, "account_scope")["detail"].GetString()!.ShouldContain("is not allowed to run rb-gated");
         (await account.Start(harmless, profile: "staging-standard"))
             .ShouldBeProblem(403, "account_scope")["detail"]
             .GetString()!

@@ -134,7 +134,7 @@ public sealed class HandoffTests(ApiFixture fixture)
         await tenant.Runbook("rb-check-dashboard-refresh", Look);
         await tenant.Runbook("rb-check-worker", Look);
         var alone = await DryRun(tenant, "dashboard_refresh");
-        (alone.GetProperty("status").GetString(), alone.GetProperty("detail").GetString()).ShouldBe(("blocked", "There is no worker."));
+        (alone.GetProperty("status").GetString(), alone.GetProperty("detail").GetString()).ShouldBe(("blocked", "No worker is available."));
 
         await using var worker = await tenant.Worker();
 

@@ -115,7 +115,7 @@ public class CredentialRouteTests(ApiFixture fixture)
             .Single(w => w.GetProperty("worker_id").GetString() == worker.Id)
             .GetProperty("detail")
             .GetString()
-            .ShouldBe("lacks vault-east");
+            .ShouldBe("lacks the capability vault-east");
     }
 
     [Theory]

@@ -127,7 +127,7 @@ public sealed class TransitEvidenceTests(RealVault vault) : IClassFixture<RealVa
     }
 
     [Theory]
-    [InlineData("transit/evidence", "needs a server login")]
+    [InlineData("transit/evidence", "requires a server login")]
     [InlineData("transit/../sys", "must be MOUNT/KEY")]
     public async Task InvalidSetting_StopsTheStart(string key, string expected) =>
         (await Should.ThrowAsync<VaultSettingException>(() => TestHost.Start(new() { ["VAULT:TRANSIT_KEY"] = key }))).Message.ShouldContain(expected);

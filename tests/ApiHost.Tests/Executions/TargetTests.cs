@@ -27,7 +27,7 @@ public sealed class TargetTests(ApiFixture fixture)
         why.Status.ShouldBe(200, why.Text);
         var held = why["locks"].EnumerateArray().ShouldHaveSingleItem();
         (held.GetProperty("target").GetString(), held.GetProperty("held_by_session").GetInt64()).ShouldBe(("host:db-1", first));
-        why["waiting_for"].GetString().ShouldBe($"target host:db-1, held by session {first}");
+        why["waiting_for"].GetString().ShouldBe($"target host:db-1, locked by run {first}");
 
         await worker.Finish(command);
         await tenant.Operator.Until(first, "completed");

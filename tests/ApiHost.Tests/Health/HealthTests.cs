@@ -40,7 +40,7 @@ public sealed class HealthTests(ApiFixture fixture)
         await using var host = await starting;
 
         early.ShouldBeProblem(503, "unavailable");
-        early["detail"].GetString()!.ShouldContain("start: the host is starting");
+        early["detail"].GetString()!.ShouldContain("start: the server is starting");
         (await host.Client(null).Get("/readyz")).Status.ShouldBe(200);
         Directory.Delete(folder, recursive: true);
     }
@@ -61,7 +61,7 @@ public sealed class HealthTests(ApiFixture fixture)
         do ready = await anybody.Get("/readyz");
         while (ready["checks"].GetProperty("policy").GetString() == "ok" && !bound.IsCancellationRequested);
         ready.Status.ShouldBe(200);
-        ready["checks"].GetProperty("policy").GetString().ShouldNotBeNull().ShouldContain("cannot be used");
+        ready["checks"].GetProperty("policy").GetString().ShouldNotBeNull().ShouldContain("the latest policy is invalid");
         (await anybody.Get("/metrics")).Text.ShouldContain("\npolicy_data_stale 1");
         File.Delete(file);
     }

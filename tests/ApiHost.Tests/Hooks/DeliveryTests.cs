@@ -119,7 +119,7 @@ public sealed class DeliveryTests(ApiFixture fixture)
 
         Counts(storm).ShouldBe("started=3 held_back=997");
         storm["alerts"].GetArrayLength().ShouldBe(100);
-        Text(storm["alerts"][3], "detail").ShouldBe("3 runs of the hook are live, and 3 may be");
+        Text(storm["alerts"][3], "detail").ShouldBe("the webhook has 3 active runs (limit: 3)");
         Counts(await hook.Deliver(HookSource.Alerts("firing", "b1"))).ShouldBe("held_back=1");
         Counts(await hook.Deliver(HookSource.Alerts("firing", "c1", "c2", "c3"))).ShouldBe("refused=1 held_back=2", "a thousand wait at most");
     }
@@ -188,7 +188,7 @@ public sealed class DeliveryTests(ApiFixture fixture)
         (await hook.Deliver("{")).ShouldBeProblem(400, "malformed_body");
         (await hook.Deliver("""{"alerts": [], "alerts": []}""")).ShouldBeProblem(400, "malformed_body");
         var other = (await hook.Deliver("""{"alerts": 7}""")).ShouldBeProblem(400, "malformed_body");
-        other["detail"].GetString()!.ShouldContain("alerts: must be a list");
+        other["detail"].GetString()!.ShouldContain("alerts: must be an array");
         (await hook.Deliver($$"""{"alerts": [], "x": "{{new string('x', 1 << 20)}}"}""")).ShouldBeProblem(413, "body_too_large");
         (await hook.Deliver("""{"alerts": []}""")).Status.ShouldBe(202);
     }

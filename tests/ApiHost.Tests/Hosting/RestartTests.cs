@@ -13,8 +13,9 @@ public sealed class RestartTests
         using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
         string log;
-        while (!(log = await ReadLog(host)).Contains("recovery: nudged", StringComparison.Ordinal)) await tick.WaitForNextTickAsync(bound.Token);
-        log.IndexOf("The API is listening on", StringComparison.Ordinal).ShouldBeInRange(0, log.IndexOf("recovery: nudged", StringComparison.Ordinal));
+        while (!(log = await ReadLog(host)).Contains("Recovery: reactivated", StringComparison.Ordinal)) await tick.WaitForNextTickAsync(bound.Token);
+        log.IndexOf("The API is listening on", StringComparison.Ordinal)
+            .ShouldBeInRange(0, log.IndexOf("Recovery: reactivated", StringComparison.Ordinal));
     }
 
     private static async Task<string> ReadLog(TestHost host)

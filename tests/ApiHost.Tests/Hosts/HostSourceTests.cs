@@ -48,9 +48,9 @@ public sealed class HostSourceTests : IDisposable
     }
 
     [Theory]
-    [InlineData("""[{"name": "a", "tenant": "t"}]""", "needs either url or program")]
-    [InlineData("""[{"name": "a", "tenant": "t", "url": "http://192.0.2.1/"}]""", "needs an https address")]
-    [InlineData("""[{"name": "a", "tenant": "t", "program": ["inventory"]}]""", "whole path")]
+    [InlineData("""[{"name": "a", "tenant": "t"}]""", "must have either url or program")]
+    [InlineData("""[{"name": "a", "tenant": "t", "url": "http://192.0.2.1/"}]""", "must use an https URL")]
+    [InlineData("""[{"name": "a", "tenant": "t", "program": ["inventory"]}]""", "absolute path")]
     [InlineData("""[{"name": "a", "tenant": "t", "url": "https://x/", "every": "1s"}]""", "interval")]
     [InlineData("""[{"name": "a", "tenant": "t", "urll": "https://x/"}]""", "urll")]
     [InlineData("no json", "cannot be read")]

@@ -83,11 +83,11 @@ public sealed class OnCallTests : IAsyncLifetime
 
         var schedule = (await _tenant.Viewer.Get("/api/v1/on-call"))["items"][0];
         schedule.GetProperty("people")[0].GetString().ShouldBe("anna");
-        schedule.GetProperty("problem").GetString().ShouldBe("PagerDuty answered 503");
+        schedule.GetProperty("problem").GetString().ShouldBe("PagerDuty returned HTTP 503");
         var run = new { ticket_id = "INC-1", runbook_id = "rb-change", environment_profile = "dev-flex" };
         var step = (await _tenant.Operator.Post("/api/v1/executions/preview", run))["steps"][0];
         step.GetProperty("reason").GetString()!.ShouldContain("On call for payments: anna until");
-        step.GetProperty("reason").GetString()!.ShouldContain("it cannot be read now (PagerDuty answered 503)");
+        step.GetProperty("reason").GetString()!.ShouldContain("it cannot be read now (PagerDuty returned HTTP 503)");
     }
 
     [Fact]

@@ -40,7 +40,7 @@ public sealed class OperationTests(ApiFixture fixture)
         var own = await tenant.Admin.Put($"{Flags}/ui.task_workspace.enabled", new { enabled = true });
         own.Text.ShouldNotContain("note");
         (await Enabled(tenant, "ui.task_workspace.enabled")).ShouldBeTrue();
-        (await tenant.Auditor.Get("/api/v1/audit")).Text.ShouldContain("on (tenant): no reason was given");
+        (await tenant.Auditor.Get("/api/v1/audit")).Text.ShouldContain("on (tenant): no reason given");
     }
 
     [Fact]

@@ -101,7 +101,8 @@ public sealed partial class SourceTests(SourceFixture fixture) : IClassFixture<S
         await _git.Git("reset", "-q", "--hard", "HEAD~1");
         await _git.Push(("runbooks/disk.yaml", Runbook("rb-disk", "three")));
         (await tenant.Operator.Post(Path + "/look", new { }))["state"].GetProperty("problem").ValueKind.ShouldBe(JsonValueKind.Null);
-        (await tenant.Auditor.Get("/api/v1/audit?action=source.take")).Text.ShouldContain($"the history was rewritten, {before} is no longer a part of it");
+        (await tenant.Auditor.Get("/api/v1/audit?action=source.take")).Text
+            .ShouldContain($"the Git history was rewritten and no longer contains {before}");
 
         // What was fetched goes with the source.
         string[] Copies() => Directory.GetDirectories(System.IO.Path.Combine(_host.Data.Root, "sources"));
@@ -132,7 +133,7 @@ public sealed partial class SourceTests(SourceFixture fixture) : IClassFixture<S
         await Until(() => Task.FromResult(KeyAgents.Left().Count == 0));
         var other = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl";
         var foreign = await Add(tenant, new { url = _git.SshUrl, path = "runbooks", credential = "git-key", host_keys = new[] { other } });
-        foreign["state"].GetProperty("problem").GetProperty("detail").GetString()!.ShouldContain("none of the source's host keys");
+        foreign["state"].GetProperty("problem").GetProperty("detail").GetString()!.ShouldContain("does not match any of the host keys");
         var secrets = new[] { "token with", _git.SshKey.Split('\n')[2] };
         var kept = new[] { "sources", "logs" }.Select(f => System.IO.Path.Combine(_host.Data.Root, f)).Where(Directory.Exists)
             .SelectMany(f => Directory.EnumerateFiles(f, "*", SearchOption.AllDirectories)).ToList();
@@ -289,7 +290,8 @@ public sealed partial class SourceTests(SourceFixture fixture) : IClassFixture<S
         _git.Link("/etc", "runbooks");
         await _git.Push();
         var refused = await tenant.Operator.Post(Path + "/look", new { });
-        refused["state"].GetProperty("problem").GetProperty("detail").GetString().ShouldBe("runbooks:1:1: It is no folder, or a link.");
+        refused["state"].GetProperty("problem").GetProperty("detail").GetString()
+            .ShouldBe("runbooks:1:1: The path must be a directory and must not be a symbolic link.");
     }
 
     [Theory]

@@ -102,7 +102,7 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
     /// <summary>SIGTERM: leaves if the host lets it go. What it holds stays in its journal.</summary>
     public async Task<bool> Stop()
     {
-        await Grain.Drain(Actor.Worker(id, new("demo")), "asked by the worker");
+        await Grain.Drain(Actor.Worker(id, new("demo")), "requested by the worker");
         if ((await Grain.Unregister()).Refusal is not null) return false;
         IsAlive = false;
         _life++;

@@ -83,7 +83,7 @@ public class ScheduleGrainTests
         while ((await host.Stored())!.Schedule.Paused is null) await host.Pass();
 
         var schedule = (await host.Stored())!.Schedule;
-        schedule.Paused!.Reason.ShouldBe("Its owner otto no longer has the role operator. Whoever resumes it becomes its owner.");
+        schedule.Paused!.Reason.ShouldBe("Its owner otto no longer has the role operator. The user who resumes the schedule becomes its owner.");
         (await host.Sessions()).ShouldBeEmpty();
         (await host.Audit()).ShouldContain("system schedule.pause ok");
 

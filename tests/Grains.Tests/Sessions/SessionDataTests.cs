@@ -225,7 +225,7 @@ public class SessionDataTests
         play.Tell(play.Result()).ShouldBeOfType<Decision.Accepted>();
 
         play.It.Steps[1].Reason.ShouldBe(StepReason.ValueMissing);
-        play.It.Steps[1].Detail.ShouldNotBeNull().ShouldContain("not there for web-2");
+        play.It.Steps[1].Detail.ShouldNotBeNull().ShouldContain("not available for web-2");
     }
 
     /// <summary>The second judge sees the values before anybody is asked, and its denial holds.</summary>

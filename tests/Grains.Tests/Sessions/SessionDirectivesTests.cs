@@ -15,12 +15,13 @@ public class SessionDirectivesTests
     {
         var play = Undone();
 
-        play.It.Detail.ShouldBe("rolled back steps 1, 2; what step 2 had done before is unknown; waits for a directive");
-        Choices(play).ShouldBe(["Retry: run steps 1, 2 again", "Resume: go on with step 3, without steps 1, 2", "Cancel: undo nothing: end here"]);
+        play.It.Detail.ShouldBe("rolled back steps 1, 2; the effects of step 2 are unknown; waiting for an operator");
+        Choices(play).ShouldBe(
+            ["Retry: run steps 1, 2 again", "Resume: continue with step 3, skipping steps 1, 2", "Cancel: undo nothing: end here"]);
 
         play.Ask(new GiveDirective(DirectiveKind.Resume, "go on") { Actor = Operator });
         play.Succeed().State.ShouldBe(SessionState.Completed);
-        play.It.Detail.ShouldBe("steps 1, 2 were rolled back and not repeated; the run went on without them");
+        play.It.Detail.ShouldBe("steps 1, 2 were rolled back and not rerun; the run continued without them");
     }
 
     [Fact]
@@ -44,8 +45,8 @@ public class SessionDirectivesTests
         play.End(StepOutcome.Succeeded, 0).End(StepOutcome.Failed, 1);
 
         Choices(play).ShouldBe([
-            "Rollback: try the rollback again: undo steps 2, 1, then end as failed", "Retry: undo nothing: run step 3 again",
-            "Resume: undo nothing: go on to the end, without step 3", "Cancel: undo nothing: end here"]);
+            "Rollback: retry the rollback: roll back steps 2, 1, then mark the run as failed", "Retry: skip the rollback and run step 3 again",
+            "Resume: skip the rollback and finish the run, skipping step 3", "Cancel: undo nothing: end here"]);
     }
 
     [Fact]
@@ -58,8 +59,8 @@ public class SessionDirectivesTests
         play.Succeed();
 
         SessionViews.Of(play.It).StoppedBy.ShouldBe("olga");
-        Choices(play).ShouldBe(["Resume: go on with step 2", "Cancel: undo nothing: end here"]);
-        Waiting.For(play.It, play.Now, [], awaitsTurn: false).ShouldBe("a directive (resume, cancel); paused by olga: look first");
+        Choices(play).ShouldBe(["Resume: continue with step 2", "Cancel: undo nothing: end here"]);
+        Waiting.For(play.It, play.Now, [], awaitsTurn: false).ShouldBe("an operator action (resume, cancel); paused by olga: look first");
     }
 
     [Fact]
@@ -70,7 +71,7 @@ public class SessionDirectivesTests
         play.Ask(new PauseSession("look first") { Actor = Operator });
         play.Tell(play.Result(StepOutcome.Failed, null, StepReason.Cancelled));
 
-        Choices(play)[0].ShouldBe("Resume: go on with step 1 on web-2 and web-3");
+        Choices(play)[0].ShouldBe("Resume: continue with step 1 on web-2 and web-3");
     }
 
     [Fact]
@@ -80,7 +81,7 @@ public class SessionDirectivesTests
 
         play.State.ShouldBe(SessionState.Paused);
         SessionViews.Of(play.It).StoppedBy.ShouldBeNull();
-        Choices(play).ShouldBe(["Retry: run step 1 again", "Resume: go on with step 2, without step 1", "Cancel: undo nothing: end here"]);
+        Choices(play).ShouldBe(["Retry: run step 1 again", "Resume: continue with step 2, skipping step 1", "Cancel: undo nothing: end here"]);
     }
 
     [Fact]
@@ -95,7 +96,7 @@ public class SessionDirectivesTests
         await worker.Kill();
 
         (await c.Why()).WaitingFor.ShouldBe(
-            "step 1 on worker worker-a, which is without a connection; unless it is back within 5 s, step 1 will be rolled back");
+            "step 1 on worker worker-a, which is disconnected; unless it reconnects within 5 s, step 1 will be rolled back");
     });
 
     /// <summary>Steps 1 and 2 of 3 were rolled back after their worker was lost.</summary>

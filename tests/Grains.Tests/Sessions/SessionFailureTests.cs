@@ -268,7 +268,7 @@ public class SessionFailureTests
 
         play.Last<WorkerRecovered>().Outcome.ShouldBe(StepOutcome.Unknown);
         play.It.Steps[0].Outcome.ShouldBe(StepOutcome.Unknown);
-        play.It.Detail!.ShouldContain("whether it did its work there is unknown");
+        play.It.Detail!.ShouldContain("the outcome on the host is unknown");
     }
 
     [Fact]

@@ -159,7 +159,7 @@ public class SessionFlowTests
         play.It.OpenApproval!.Request.StepNumbers.ShouldBe([2]);
         play.Vote(true).Succeed().State.ShouldBe(SessionState.Completed);
         play.Events.OfType<StepStarted>().ShouldHaveSingleItem().Step.ShouldBe(2);
-        play.It.Detail.ShouldBe("step 1 was rejected; the run went on without it");
+        play.It.Detail.ShouldBe("step 1 was rejected; the run continued without it");
     }
 
     [Fact]

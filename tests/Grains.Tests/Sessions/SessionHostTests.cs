@@ -72,7 +72,7 @@ public class SessionHostTests
         play.Do(new SessionInput.WorkerGone(play.Worker, play.Assignment)).ShouldBeOfType<Decision.Accepted>();
 
         States(play).ShouldBe([StepState.Succeeded, StepState.Failed, StepState.Pending]);
-        play.It.Steps[0].Hosts["web-2"].Detail.ShouldBe("whether it did its work there is unknown");
+        play.It.Steps[0].Hosts["web-2"].Detail.ShouldBe("the outcome on this host is unknown");
         StepHostFold.Of(play.It, play.It.Plan.Steps[0], isRollback: true).ShouldBe(["web-3", "web-2", "web-1"]);
     }
 
@@ -95,12 +95,12 @@ public class SessionHostTests
         Told(play, 1, ("web-1", StepState.Running, null));
 
         play.Do(new SessionInput.WorkerGone(play.Worker, play.Assignment)).ShouldBeOfType<Decision.Accepted>();
-        play.Last<StepFailed>().Detail.ShouldBe("what became of it is unknown; not begun on web-2 and web-3");
-        play.It.Detail.ShouldBe("what became of step 1 is unknown; not begun on web-2 and web-3");
+        play.Last<StepFailed>().Detail.ShouldBe("what became of it is unknown; not started on web-2 and web-3");
+        play.It.Detail.ShouldBe("what became of step 1 is unknown; not started on web-2 and web-3");
         play.Ask(new GiveDirective(DirectiveKind.Resume, "no matter") { Actor = Operator }).ShouldBeOfType<Decision.Accepted>();
 
         play.State.ShouldBe(SessionState.Completed);
-        play.It.Detail.ShouldBe("step 1 failed and was not begun on web-2 and web-3; the run went on without it");
+        play.It.Detail.ShouldBe("step 1 failed and was not started on web-2 and web-3; the run continued without it");
     }
 
     [Fact]

@@ -20,12 +20,12 @@ public class SessionPauseTests
 
         play.Ask(Pause(PauseAt.Step)).ShouldBeOfType<Decision.Accepted>();
         SessionFrames.Command(play.It, play.It.Run!).Hold.ShouldBeTrue();
-        SessionViews.Of(play.It).Stopping.ShouldBe(new("look first", "web-2 finishes; web-3 will not begin"));
+        SessionViews.Of(play.It).Stopping.ShouldBe(new("look first", "web-2 is finishing; web-3 will not start"));
         Told(play, 2, ("web-2", Succeeded, StepOutcome.Succeeded));
         play.Tell(play.Result(StepOutcome.Failed, null, StepReason.Cancelled)).ShouldBeOfType<Decision.Accepted>();
 
         play.State.ShouldBe(SessionState.Paused);
-        play.It.Detail.ShouldBe("look first; left to do: web-3");
+        play.It.Detail.ShouldBe("look first; remaining hosts: web-3");
         play.Last<SessionPaused>().By.ShouldBe(Operator.Subject, "the worker's report only made it possible");
         SessionViews.Of(play.It).Stopping.ShouldBeNull();
         play.Ask(new GiveDirective(DirectiveKind.Resume, "fine") { Actor = Operator }).ShouldBeOfType<Decision.Accepted>();
@@ -62,7 +62,8 @@ public class SessionPauseTests
 
         play.Ask(Pause(PauseAt.Host));
 
-        SessionViews.Of(play.It).Stopping!.Effect.ShouldBe("worker-a cannot stop between hosts and finishes the step first, also on web-2 and web-3");
+        SessionViews.Of(play.It).Stopping!.Effect.ShouldBe(
+            "worker-a cannot stop between hosts and will finish the step first, including on web-2 and web-3");
         SessionFrames.Command(play.It, play.It.Run!).Hold.ShouldBeFalse();
     }
 
@@ -91,12 +92,12 @@ public class SessionPauseTests
 
         play.Ask(Pause(PauseAt.Now)).ShouldBeOfType<Decision.Accepted>("a pause may become more urgent");
         play.It.Run!.Stop!.Pauses.ShouldBeTrue();
-        SessionViews.Of(play.It).Stopping!.Effect.ShouldBe("web-2: ended now; web-3 will not begin");
+        SessionViews.Of(play.It).Stopping!.Effect.ShouldBe("stopping on web-2; web-3 will not start");
         Told(play, 2, ("web-2", Failed, StepOutcome.Failed));
         play.Tell(play.Result(StepOutcome.Failed, null, StepReason.Cancelled));
 
         play.State.ShouldBe(SessionState.Paused);
-        play.It.Detail.ShouldBe("look first; left to do: web-2 and web-3; ended on its way, and runs again, on web-2");
+        play.It.Detail.ShouldBe("look first; remaining hosts: web-2 and web-3; the step was interrupted and will run again on web-2");
         play.Ask(new GiveDirective(DirectiveKind.Resume, "go on") { Actor = Operator });
         SessionFrames.Command(play.It, play.It.Run!).Hosts.ShouldBe(["web-2", "web-3"]);
     }
@@ -112,7 +113,8 @@ public class SessionPauseTests
         play.Tell(play.Result(StepOutcome.Unknown, null, StepReason.Cancelled));
 
         play.State.ShouldBe(SessionState.Paused);
-        play.It.Detail.ShouldBe("look first; ended on its way, and runs again, on web-1. It may still run on web-1: look there first");
+        play.It.Detail.ShouldBe(
+            "look first; the step was interrupted and will run again on web-1. It may still be running on web-1, so check there first");
         play.Last<SessionPaused>().By.ShouldBe(Operator.Subject);
         play.Ask(new GiveDirective(DirectiveKind.Resume, "go on") { Actor = Operator });
         SessionFrames.Command(play.It, play.It.Run!).Hosts.ShouldBe(["web-1", "web-2", "web-3"]);
@@ -148,7 +150,7 @@ public class SessionPauseTests
         var play = new SessionPlay(TwoForEachHost()).Ready();
 
         play.Ask(Pause(PauseAt.Host));
-        SessionViews.Of(play.It).Stopping!.Effect.ShouldBe("web-1 gets all steps first; web-2 will not begin");
+        SessionViews.Of(play.It).Stopping!.Effect.ShouldBe("web-1 is finishing all steps first; web-2 will not start");
         play.Succeed();
         play.It.Run!.Key.Step.ShouldBe(2, "web-1 is not left half done");
         play.Succeed();

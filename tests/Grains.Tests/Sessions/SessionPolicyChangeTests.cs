@@ -28,7 +28,7 @@ public class SessionPolicyChangeTests
         var decided = play.Last<PolicyDecided>();
         (decided.Step, decided.Verdict, decided.Revision).ShouldBe((2, Verdict.Deny, play.Policy.Revision));
         decided.Rules.ShouldContain(r => r.Id == "new.rule");
-        play.Last<StepFailed>().Detail.ShouldNotBeNull().ShouldMatch("Echo has become dangerous.*Start it again");
+        play.Last<StepFailed>().Detail.ShouldNotBeNull().ShouldMatch("Echo has become dangerous.*Start a new run");
     }
 
     [Theory]

@@ -74,7 +74,7 @@ public class SessionPreviewTests
         play.Targets = new() { Taken = false, Locks = [new("host:web-1", new(99))] };
         play.Vote(approved: true);
         (play.State, play.It.Run).ShouldBe((SessionState.Executing, null));
-        play.It.TargetsWaitFor.ShouldBe("host:web-1 is held by session 99");
+        play.It.TargetsWaitFor.ShouldBe("host:web-1 is locked by run 99");
         play.Targets = new() { Taken = true };
         play.Do(new SessionInput.TargetsSeen()).ShouldBeOfType<Decision.Accepted>();
         play.It.Run!.Key.Step.ShouldBe(3);

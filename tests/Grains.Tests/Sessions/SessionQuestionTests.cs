@@ -65,7 +65,7 @@ public class SessionQuestionTests
 
         var step = play.It.Steps[1];
         (step.State, step.Outcome, step.Reason, step.Detail).ShouldBe(
-            (StepState.Failed, StepOutcome.NotRun, StepReason.Rejected, "could not: no access"));
+            (StepState.Failed, StepOutcome.NotRun, StepReason.Rejected, "marked as failed: no access"));
     }
 
     [Theory]
@@ -143,7 +143,7 @@ public class SessionQuestionTests
         var play = AskingBack();
 
         (play.State, play.It.Reason, play.It.Steps[1].RollbackState).ShouldBe((SessionState.Paused, SessionReason.StepFailed, StepState.Pending));
-        play.It.Detail.ShouldBe("the rollback of step 2 (step 2) asks");
+        play.It.Detail.ShouldBe("the rollback of step 2 (step 2) needs an answer");
         play.Ask(new AnswerStep { Actor = Operator, StepNumber = 2, Notes = "at the panel" }).ShouldBeOfType<Decision.Accepted>();
 
         (play.State, play.It.Steps[1].State).ShouldBe((SessionState.Rollback, StepState.RolledBack));
@@ -152,7 +152,7 @@ public class SessionQuestionTests
             e => e.Detail.ShouldBe("done: at the panel"));
         play.Succeed();
         (play.State, play.It.Reason).ShouldBe((SessionState.Failed, SessionReason.RolledBack));
-        play.It.Detail.ShouldBe("rolled back steps 1, 2; what step 3 did stays");
+        play.It.Detail.ShouldBe("rolled back steps 1, 2; changes made by step 3 remain");
     }
 
     [Fact]
@@ -163,7 +163,7 @@ public class SessionQuestionTests
         play.Ask(new AnswerStep { Actor = Operator, StepNumber = 2, CouldNot = "the valve is stuck" });
 
         (play.State, play.It.Reason, play.It.Steps[1].State).ShouldBe((SessionState.Paused, SessionReason.RollbackFailed, StepState.Succeeded));
-        play.It.Detail.ShouldBe("step 2 was not taken back: could not: the valve is stuck");
+        play.It.Detail.ShouldBe("step 2 was not rolled back: marked as failed: the valve is stuck");
         play.Ask(new GiveDirective(DirectiveKind.Rollback, "it moves again") { Actor = Operator }).ShouldBeOfType<Decision.Accepted>();
         play.Ask(new AnswerStep { Actor = Operator, StepNumber = 2 }).ShouldBeOfType<Decision.Accepted>();
         play.It.Steps[1].State.ShouldBe(StepState.RolledBack);

@@ -140,8 +140,8 @@ public class Sections4And7Tests
             c.Names().ShouldContain("worker.recovered");
             var view = await c.View();
             (view.State, view.Steps[0].Outcome).ShouldBe((SessionState.Paused, StepOutcome.Succeeded));
-            view.Steps[0].Detail.ShouldBe("its worker was lost, and said later that it succeeded");
-            view.Detail.ShouldBe("step 1: its worker was lost, and said later that it succeeded");
+            view.Steps[0].Detail.ShouldBe("the worker was lost and later reported success");
+            view.Detail.ShouldBe("step 1: the worker was lost and later reported success");
         },
         ["7.4 a create repeated under its key makes one session"] = async c =>
         {

@@ -146,11 +146,11 @@ public class UserComplaints
         {
             await c.Start(Steps(1));
             var why = await c.Why();
-            (why.WaitingFor, why.QueuePosition).ShouldBe(("a worker that fits", 1));
+            (why.WaitingFor, why.QueuePosition).ShouldBe(("a matching worker", 1));
             var worker = await c.Worker("worker-x", capabilities: "postgres");
             (await c.Why())
                 .Workers.ShouldHaveSingleItem()
-                .ShouldSatisfyAllConditions(w => w.Rule.ShouldBe("capabilities"), w => w.Detail.ShouldBe("lacks shell"));
+                .ShouldSatisfyAllConditions(w => w.Rule.ShouldBe("capabilities"), w => w.Detail.ShouldBe("lacks the capability shell"));
             await worker.Kill();
             await c.Pass(60);
             (await c.Why()).Workers.ShouldHaveSingleItem().Fits.ShouldBeFalse();
@@ -164,7 +164,7 @@ public class UserComplaints
             await c.Start(Steps(1));
             await c.Until(() => c.Names().Contains("session.assignment_failed"), "refused");
             var why = await c.Why();
-            why.WaitingFor.ShouldBe("the wait after a failed assignment");
+            why.WaitingFor.ShouldBe("the retry delay after a failed assignment");
             why.NextTryAt.ShouldBe(c.When("session.assignment_failed").AddSeconds(5));
         });
 

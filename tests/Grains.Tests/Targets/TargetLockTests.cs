@@ -30,7 +30,7 @@ public class TargetLockTests
         await c.Pass(2);
         var why = await c.Why(2);
         why.Locks.ShouldHaveSingleItem().ShouldBe(new("host:db-1", new(1)));
-        why.WaitingFor.ShouldBe("target host:db-1, held by session 1");
+        why.WaitingFor.ShouldBe("target host:db-1, locked by run 1");
         (await c.View(2)).State.ShouldBe(SessionState.Executing);
         await c.Until(2, SessionState.Completed);
         ShouldNotOverlap(c);
@@ -96,7 +96,7 @@ public class TargetLockTests
         await c.Pass(1);
         (await c.View(2)).State.ShouldBe(SessionState.Executing);
 
-        // The only worker left is held by session 2, which waits for session 1, which needs a worker.
+        // The only worker left is locked by run 2, which waits for session 1, which needs a worker.
         (await c.Directive(DirectiveKind.Retry)).Refusal.ShouldBeNull();
         await c.Until(1, SessionState.Completed);
         await c.Until(2, SessionState.Completed);
@@ -219,7 +219,7 @@ public class TargetLockTests
         await c.Start(On("host:db-1"), 2);
         var view = await c.Until(2, SessionState.Paused);
         view.Reason.ShouldBe(SessionReason.TimedOut);
-        view.Detail.ShouldBe("waited in vain for host:db-1");
+        view.Detail.ShouldBe("timed out waiting for host:db-1");
         await c.Cancel(1);
         await c.Directive(DirectiveKind.Resume, 2);
         await c.Until(2, SessionState.Completed);

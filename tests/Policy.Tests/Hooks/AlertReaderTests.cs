@@ -76,7 +76,7 @@ public class AlertReaderTests
     [InlineData(HookKind.Alertmanager, "[]", "object")]
     [InlineData(HookKind.Alertmanager, """{"alerts": [7]}""", "status")]
     [InlineData(HookKind.Grafana, """{"alerts": {"status": "firing"}}""", "list")]
-    [InlineData(HookKind.Pagerduty, """{"messages": []}""", "version 3")]
+    [InlineData(HookKind.Pagerduty, """{"messages": []}""", "PagerDuty v3")]
     [InlineData(HookKind.Pagerduty, """{"event": {"event_type": "incident.triggered", "data": {"type": "incident"}}}""", "event.data.id")]
     [InlineData(HookKind.Opsgenie, """{"alert": {}}""", "action")]
     [InlineData(HookKind.Opsgenie, """{"action": "Create", "alert": "x"}""", "alertId")]

@@ -68,13 +68,13 @@ public class HookRouterTests
         var alert = Route([Disk, prod]);
 
         (alert.Run, alert.Problem).ShouldBe((null, AlertOutcome.Contradiction));
-        alert.Detail.ShouldBe("rule disk says dev-flex, and prod says prod-critical");
+        alert.Detail.ShouldBe("rule disk selects dev-flex, but rule prod selects prod-critical");
         Route([Disk, prod with { EnvironmentProfile = null }]).Run.ShouldNotBeNull();
     }
 
     [Theory]
-    [InlineData("{{/labels/none}}", "ticket: the alert has no text at /labels/none")]
-    [InlineData("{{/labels}}", "ticket: the alert has no text at /labels")]
+    [InlineData("{{/labels/none}}", "ticket: the alert has no text value at /labels/none")]
+    [InlineData("{{/labels}}", "ticket: the alert has no text value at /labels")]
     [InlineData("{{/annotations/long}}", "1 to 200 characters")]
     [InlineData("{{/annotations/lines}}", "no control characters")]
     public void TextThatCannotBeATicket_StartsNothing(string ticket, string detail)
@@ -122,12 +122,12 @@ public class HookRouterTests
     }
 
     [Theory]
-    [InlineData("/labels/alertname", "equals", "/labels/alertname is 'DiskFull', and must be 'critical'")]
-    [InlineData("/labels/none", "equals", "/labels/none is absent, and must be 'critical'")]
-    [InlineData("/labels/alertname", "one_of", "/labels/alertname is 'DiskFull', and must be one of 'page', 'critical'")]
-    [InlineData("/labels/alertname", "pattern", "/labels/alertname is 'DiskFull', and must match crit.*")]
-    [InlineData("/labels/none", "exists", "/labels/none is absent, and must be there")]
-    [InlineData("/labels/alertname", "absent", "/labels/alertname is 'DiskFull', and must be absent")]
+    [InlineData("/labels/alertname", "equals", "/labels/alertname is 'DiskFull', but must be 'critical'")]
+    [InlineData("/labels/none", "equals", "/labels/none is missing, but must be 'critical'")]
+    [InlineData("/labels/alertname", "one_of", "/labels/alertname is 'DiskFull', but must be one of 'page', 'critical'")]
+    [InlineData("/labels/alertname", "pattern", "/labels/alertname is 'DiskFull', but must match crit.*")]
+    [InlineData("/labels/none", "exists", "/labels/none is missing, but must be present")]
+    [InlineData("/labels/alertname", "absent", "/labels/alertname is 'DiskFull', but must be absent")]
     public void RuleThatDoesNotFit_NamesTheConditionThatFailed_WithTheAlertsValue(string pointer, string test, string detail)
     {
         var condition = test switch

@@ -18,9 +18,9 @@ public sealed class OnCallFileTests
     [InlineData("'rotation': ['x'], 'start': '21.12.2026 09:00'", "start '21.12.2026 09:00' is not a valid date and time")]
     [InlineData("'rotation': ['x'], 'start': '2026-01-01T09:00+01:00'", "must not have an offset")]
     [InlineData("'pagerduty': 'P1'", "token_file is missing")]
-    [InlineData(PagerDuty + ", 'url': 'http://pagerduty.example'", "must be an https address")]
+    [InlineData(PagerDuty + ", 'url': 'http://pagerduty.example'", "must be an https URL")]
     [InlineData(PagerDuty + ", 'people': {'a@b': 'x', 'A@b': 'y'}", "people: A@b 'y' conflicts with 'x'")]
-    [InlineData("'zone': null", "exactly one of rotation, shifts and pagerduty")]
+    [InlineData("'zone': null", "exactly one of rotation, shifts or pagerduty")]
     [InlineData("'shifts': [{'person': 'x', 'from': '2026-01-02T09:00', 'until': '2026-01-01T09:00'}]", "shift 1: until '2026-01-01T09:00' must be")]
     [InlineData("'shifts': [{'person': 'x', 'until': '2026-01-01T09:00'}]", "shift 1: from is missing")]
     public void InvalidSchedule_IsAnError(string fields, string expected)

@@ -9,24 +9,24 @@ namespace Cavra.Actors.Policy.Tests.Schedules;
 public class ScheduleRulesTests
 {
     [Theory]
-    [InlineData("0 3 31 2 *", "cron", "there is no such date")]
+    [InlineData("0 3 31 2 *", "cron", "never matches a date")]
     [InlineData("61 * * * *", "cron", "between 0 and 59")]
     [InlineData("* * * *", "cron", "5 fields")]
     [InlineData("", "cron", "5 fields")]
-    [InlineData("*/10 * * * * *", "cron", "a minute between two dates")]
-    [InlineData("0,59 * * * * *", "cron", "a minute between two dates")]
+    [InlineData("*/10 * * * * *", "cron", "at least one minute apart")]
+    [InlineData("0,59 * * * * *", "cron", "at least one minute apart")]
     [InlineData("every day", "cron", "5 fields")]
-    [InlineData("H 3 * * *", "cron", "'H' as minute: H is Jenkins' sign")]
-    [InlineData("0 h(0-7) * * *", "cron", "as hour: H is Jenkins' sign")]
-    [InlineData("0 0 * * H/2", "cron", "as day of week: H is Jenkins' sign")]
-    [InlineData("0 24 * * *", "cron", "'24' as hour")]
-    [InlineData("0 0 32 * *", "cron", "'32' as day of month")]
-    [InlineData("0 0 * 13 *", "cron", "'13' as month")]
-    [InlineData("0 0 * * 8", "cron", "'8' as day of week")]
-    [InlineData("0 0 * * monday", "cron", "'monday' as day of week")]
-    [InlineData("60 0 0 * * *", "cron", "'60' as second")]
-    [InlineData("*/0 * * * *", "cron", "'*/0' as minute")]
-    [InlineData("0 3,, * * *", "cron", "as hour")]
+    [InlineData("H 3 * * *", "cron", "invalid minute 'H': Jenkins' H syntax")]
+    [InlineData("0 h(0-7) * * *", "cron", "invalid hour 'h(0-7)': Jenkins' H syntax")]
+    [InlineData("0 0 * * H/2", "cron", "invalid day of week 'H/2': Jenkins' H syntax")]
+    [InlineData("0 24 * * *", "cron", "invalid hour '24'")]
+    [InlineData("0 0 32 * *", "cron", "invalid day of month '32'")]
+    [InlineData("0 0 * 13 *", "cron", "invalid month '13'")]
+    [InlineData("0 0 * * 8", "cron", "invalid day of week '8'")]
+    [InlineData("0 0 * * monday", "cron", "invalid day of week 'monday'")]
+    [InlineData("60 0 0 * * *", "cron", "invalid second '60'")]
+    [InlineData("*/0 * * * *", "cron", "invalid minute '*/0'")]
+    [InlineData("0 3,, * * *", "cron", "invalid hour")]
     [InlineData("@reboot", "cron", "use @hourly")]
     [InlineData("@daily 3", "cron", "5 fields")]
     public void WrongCron_IsRefused(string cron, string field, string problem) => Problem(Rule(cron)).ShouldStartWithField(field, problem);
@@ -52,25 +52,25 @@ public class ScheduleRulesTests
         Problem(Rule("0 3 * * *") with { TimeZone = zone }).ShouldStartWithField("time_zone", problem);
 
     [Theory]
-    [InlineData("mon-sun", "holds back every date")]
-    [InlineData("00:00-24:00", "holds back every date")]
-    [InlineData("02:00-04:00", "holds back every date")]
-    [InlineData("weekend", "must be days, times or both")]
-    [InlineData("sat 25:00-26:00", "must be days, times or both")]
-    [InlineData("sat 09:00-09:00", "must be days, times or both")]
-    [InlineData("2026-02-30", "must be days, times or both")]
-    [InlineData("2026-12-24..2026-12-01", "ends before it begins")]
-    [InlineData("sat 09:00-17:00 x", "must be days, times or both")]
-    [InlineData("", "must be days, times or both")]
+    [InlineData("mon-sun", "excludes every run time")]
+    [InlineData("00:00-24:00", "excludes every run time")]
+    [InlineData("02:00-04:00", "excludes every run time")]
+    [InlineData("weekend", "must specify days, times or both")]
+    [InlineData("sat 25:00-26:00", "must specify days, times or both")]
+    [InlineData("sat 09:00-09:00", "must specify days, times or both")]
+    [InlineData("2026-02-30", "must specify days, times or both")]
+    [InlineData("2026-12-24..2026-12-01", "ends before it starts")]
+    [InlineData("sat 09:00-17:00 x", "must specify days, times or both")]
+    [InlineData("", "must specify days, times or both")]
     public void WrongQuietHours_AreRefused(string quiet, string problem) =>
         Problem(Rule("0 3 * * *") with { Quiet = [quiet] }).ShouldStartWithField("quiet", problem);
 
     [Fact]
     public void FieldsThatDoNotFitTogether_AreRefused()
     {
-        Problem(Rule("0 3 * * *") with { Every = "1h" }).ShouldStartWithField("cron", "not both");
+        Problem(Rule("0 3 * * *") with { Every = "1h" }).ShouldStartWithField("cron", "exactly one of the two");
         Problem(Rule(null)).ShouldStartWithField("cron", "is required");
-        Problem(Rule("0 3 * * *") with { MaxLateness = "1h" }).ShouldStartWithField("max_lateness", "only for catch_up: once");
+        Problem(Rule("0 3 * * *") with { MaxLateness = "1h" }).ShouldStartWithField("max_lateness", "only with catch_up: once");
         Problem(Rule("0 3 * * *") with { MaxLateness = "8d", CatchUp = ScheduleCatchUp.Once }).ShouldStartWithField("max_lateness", "at most 7d");
         Problem(Rule("0 3 * * *") with { Jitter = "13h" }).ShouldStartWithField("jitter", "at most 12h");
         Problem(Rule("0 3 * * *") with { Quiet = [.. Enumerable.Repeat("sat", 21)] }).ShouldStartWithField("quiet", "at most 20");

@@ -87,7 +87,7 @@ internal sealed partial class SimulatedWorker(
             try
             {
                 var worker = host.Grains.GetGrain<IAgentWorker>(Name);
-                await worker.Drain(Actor.Worker(Id, new("demo")), "asked by the worker");
+                await worker.Drain(Actor.Worker(Id, new("demo")), "requested by the worker");
                 if ((await worker.Unregister()).Refusal is null && Lives(life))
                 {
                     if (_held.Count > 0) run.Reach(Situation.StoppedWhileWaiting);

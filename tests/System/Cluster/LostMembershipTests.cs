@@ -21,7 +21,7 @@ public sealed class LostMembershipTests(ClusterOfProcesses cluster)
         RunningInstallation.Signal(cluster.Running.Pid("redis"), "STOP");
         try
         {
-            await cluster.Running.Logs("silo-1", "the store of the membership (CAVRA_CLUSTER__MEMBERSHIP) does not answer", before);
+            await cluster.Running.Logs("silo-1", "The membership store (CAVRA_CLUSTER__MEMBERSHIP) is not responding", before);
             await AllEnd(client, [.. running, .. await Start(client, "rb-cluster-partitioned", Sessions)]);
         }
         finally
@@ -29,7 +29,7 @@ public sealed class LostMembershipTests(ClusterOfProcesses cluster)
             RunningInstallation.Signal(cluster.Running.Pid("redis"), "CONT");
         }
 
-        await cluster.Running.Logs("silo-1", "the store of the membership answers again", before);
+        await cluster.Running.Logs("silo-1", "The membership store has recovered", before);
         var last = await Start(client, "rb-cluster-partitioned", Sessions * 2);
         await client.FollowTo(last[0], "execution.step.started");
         await KillAndWait("silo-2");

@@ -51,7 +51,7 @@ public sealed class RestartTests(ITestOutputHelper output)
             output.WriteLine($"ready after {clock.Elapsed.TotalSeconds:0.0} s");
 
             // The sweep has looked at each of them when it says so; a worker's silence would have been noticed by then.
-            await Until(() => Log(installation).Contains($"nudged {Sessions} live sessions", StringComparison.Ordinal));
+            await Until(() => Log(installation).Contains($"Recovery: reactivated {Sessions} active runs", StringComparison.Ordinal));
             output.WriteLine($"all woken after {clock.Elapsed.TotalSeconds:0.0} s");
             (await Count(installation, "worker.lost")).ShouldBe(0);
             (await Count(installation, "execution.step.failed")).ShouldBe(0);

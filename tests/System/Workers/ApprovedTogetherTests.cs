@@ -7,7 +7,7 @@ namespace Cavra.Actors.SystemTests.Workers;
 [Collection(FaultCollection.Name)]
 public sealed class ApprovedTogetherTests(FaultInstallation installation)
 {
-    private const string Waits = "step 1 to get its turn on worker";
+    private const string Waits = "a free slot for step 1 on worker";
     private static readonly TimeSpan Bound = TimeSpan.FromMinutes(3);
 
     [Fact]

@@ -87,7 +87,7 @@ public class ExecutionSessionClockTests
         host.World.LetsWait = true;
         PassMinutes(host, 10);
         var why = (await host.Session.Why())!;
-        (why.WaitingFor, why.Workers.ShouldHaveSingleItem().Rule).ShouldBe(("step 1 to get its turn on worker worker-a", "full"));
+        (why.WaitingFor, why.Workers.ShouldHaveSingleItem().Rule).ShouldBe(("a free slot for step 1 on worker worker-a", "full"));
 
         // It begins, and the word of it takes longer than the next heartbeat.
         host.World.LetsWait = false;

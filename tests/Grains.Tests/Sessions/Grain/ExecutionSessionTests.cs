@@ -193,7 +193,7 @@ public class ExecutionSessionTests
 
         var why = await host.Session.Why();
 
-        why!.WaitingFor.ShouldBe("a worker that fits");
+        why!.WaitingFor.ShouldBe("a matching worker");
         why.QueuePosition.ShouldBe(1);
         why.Workers.ShouldHaveSingleItem().Rule.ShouldBe("offline");
     }

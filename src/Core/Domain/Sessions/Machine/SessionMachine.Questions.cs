@@ -44,7 +44,8 @@ internal static partial class SessionMachine
         var found = given.CouldNot is null ? StepAnswers.Read(open.Question, given.Answer, given.Values, out refusal) : null;
         if (refusal is not null) return new Decision.Refused(refusal);
 
-        var words = string.Join(": ", new[] { found is [var answer, ..] ? answer.Value : "could not", given.CouldNot ?? given.Notes }.OfType<string>());
+        var words = string.Join(
+            ": ", new[] { found is [var answer, ..] ? answer.Value : "marked as failed", given.CouldNot ?? given.Notes }.OfType<string>());
         turn.Emit(new SessionDirective { Directive = "answer", Reason = words });
         Answered(turn, open, found, StepReason.Rejected, words);
         return turn.Done();
