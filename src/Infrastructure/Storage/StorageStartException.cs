@@ -17,7 +17,7 @@ public sealed class StorageStartException : Exception
 
     /// <summary>Creates an error without a message.</summary>
     public StorageStartException()
-        : this("storage_failed", "The storage cannot start.") { }
+        : this("storage_failed", "Storage failed to start.") { }
 
     /// <summary>
     /// Stable snake_case code, such as <c>server_missing</c>, <c>server_too_old</c>, <c>database_newer</c>, <c>database_unreachable</c>.

@@ -40,7 +40,7 @@ internal sealed class VaultSharpCall(VaultHttpHandler handler, string operation,
         {
             callerToken.ThrowIfCancellationRequested();
             // VaultSharp also throws plain exceptions, and their messages can quote the response or the token.
-            throw new VaultException($"{operation}: the response is not what Vault's API specifies ({error.GetType().Name})");
+            throw new VaultException($"{operation}: the response is not a valid Vault API response ({error.GetType().Name})");
         }
     }
 

@@ -5,37 +5,39 @@ namespace Cavra.Actors.WorkerAgent.Assignments;
 
 internal sealed partial class AssignmentManager
 {
-    [LoggerMessage(3401, LogLevel.Information, "session {SessionId} assigned ({AssignmentId}) under {SandboxProfile}; pre-flight ok: {Ok}")]
+    [LoggerMessage(3401, LogLevel.Information,
+        "run {SessionId} assigned ({AssignmentId}) with sandbox profile {SandboxProfile}; preflight passed: {Ok}")]
     private static partial void LogAssigned(ILogger logger, long sessionId, string assignmentId, string sandboxProfile, bool ok);
 
-    [LoggerMessage(3402, LogLevel.Warning, "session {SessionId} ({AssignmentId}) refused: {Code}")]
+    [LoggerMessage(3402, LogLevel.Warning, "run {SessionId} ({AssignmentId}) refused: {Code}")]
     private static partial void LogRefused(ILogger logger, long sessionId, string assignmentId, string code);
 
-    [LoggerMessage(3403, LogLevel.Information, "session {SessionId} ({AssignmentId}) cancelled: {Reason}")]
+    [LoggerMessage(3403, LogLevel.Information, "run {SessionId} ({AssignmentId}) cancelled: {Reason}")]
     private static partial void LogCancelled(ILogger logger, long sessionId, string assignmentId, string reason);
 
-    [LoggerMessage(3404, LogLevel.Warning, "session {SessionId} ({AssignmentId}) is no longer ours; stopping it")]
+    [LoggerMessage(3404, LogLevel.Warning, "run {SessionId} ({AssignmentId}) is no longer assigned to this worker; stopping it")]
     private static partial void LogRevoked(ILogger logger, long sessionId, string assignmentId);
 
-    [LoggerMessage(3405, LogLevel.Information, "session {SessionId} step {StepNumber} attempt {Attempt}: a repeated command is answered, not run")]
+    [LoggerMessage(3405, LogLevel.Information,
+        "run {SessionId} step {StepNumber} attempt {Attempt}: received a duplicate command and did not run it again")]
     private static partial void LogRepeated(ILogger logger, long sessionId, int stepNumber, int attempt);
 
     [LoggerMessage(
         3406,
         LogLevel.Warning,
-        "session {SessionId} step {StepNumber} attempt {Attempt} from before the restart is reported as {Outcome}"
+        "run {SessionId} step {StepNumber} attempt {Attempt} from before the restart is reported as {Outcome}"
     )]
     private static partial void LogRecovered(ILogger logger, long sessionId, int stepNumber, int attempt, StepOutcome outcome);
 
     [LoggerMessage(3407, LogLevel.Error, "journal: {Problem}")]
     private static partial void LogJournal(ILogger logger, string problem);
 
-    [LoggerMessage(3408, LogLevel.Error, "session {SessionId} step {StepNumber}: the runner failed")]
+    [LoggerMessage(3408, LogLevel.Error, "run {SessionId} step {StepNumber}: the step runner failed")]
     private static partial void LogFault(ILogger logger, long sessionId, int stepNumber, Exception error);
 
-    [LoggerMessage(3409, LogLevel.Warning, "a frame that no orchestrator sends down: {Frame}")]
+    [LoggerMessage(3409, LogLevel.Warning, "received an unexpected frame from the server: {Frame}")]
     private static partial void LogUnexpected(ILogger logger, string frame);
 
-    [LoggerMessage(3410, LogLevel.Error, "the host cannot read a {Frame}, which is lost: at {Path} it expects {Expected}")]
+    [LoggerMessage(3410, LogLevel.Error, "the server could not parse a {Frame} frame and dropped it: expected {Expected} at {Path}")]
     private static partial void LogMalformed(ILogger logger, string frame, string path, string expected);
 }

@@ -40,9 +40,9 @@ internal sealed class CommandCheck(WorkerId worker, IStepPolicy policy, IStepDig
         if (step.Writable.Select(paths.Refusal).FirstOrDefault(refusal => refusal is not null) is { } refusal)
             return (null, StepEnd.NotRun(StepReason.SandboxError, $"writable: {refusal}"));
         if (Hosts(step, command) is not { } hosts)
-            return (null, StepEnd.NotRun(StepReason.DigestMismatch, "the command names hosts that are not those of the step"));
+            return (null, StepEnd.NotRun(StepReason.DigestMismatch, "the command targets hosts that do not belong to the step"));
         if (command.TimeoutS is < 1 or > LongestTimeoutSeconds)
-            return (null, StepEnd.NotRun(StepReason.DigestMismatch, $"timeout of {command.TimeoutS} s"));
+            return (null, StepEnd.NotRun(StepReason.DigestMismatch, $"invalid timeout of {command.TimeoutS} s"));
         return (Build(step, command, profile, workFolder) with { Hosts = hosts }, null);
     }
 
@@ -53,19 +53,19 @@ internal sealed class CommandCheck(WorkerId worker, IStepPolicy policy, IStepDig
         if (planned is null)
             return $"step {step.Number} has no rollback";
         if (!planned.Equals(command.Command))
-            return "the command is not the planned one";
+            return "the command does not match the plan";
         if (!string.Equals(digest, command.Digest, StringComparison.OrdinalIgnoreCase))
-            return "the digest is not the planned one";
+            return "the digest does not match the plan";
         return string.Equals(digests.Compute(assignment, step, command.IsRollback), command.Digest, StringComparison.OrdinalIgnoreCase)
             ? TokenMismatch(assignment, step, command)
-            : "the digest does not fit what would run";
+            : "the digest does not match the command to be run";
     }
 
     /// <summary>An approval names one run of one step of one session on one worker; on anything else it is void.</summary>
     private string? TokenMismatch(AssignFrame assignment, PlannedStep step, CommandFrame command)
     {
         if (command.ApprovalToken is not { } token)
-            return NeedsApproval(assignment, step, command) ? "the plan asks for an approval and the command has none" : null;
+            return NeedsApproval(assignment, step, command) ? "the plan requires approval, but the command has none" : null;
         var expected = ApprovalBinding.Token(
             assignment.TenantId,
             assignment.SessionId,
@@ -75,7 +75,7 @@ internal sealed class CommandCheck(WorkerId worker, IStepPolicy policy, IStepDig
             step.Digest,
             step.Decision.Revision
         );
-        return string.Equals(token, expected, StringComparison.Ordinal) ? null : "the approval is not for this run of this step";
+        return string.Equals(token, expected, StringComparison.Ordinal) ? null : "the approval is not for this execution of the step";
     }
 
     /// <summary>Rollbacks have none; with <c>final_only</c> a step is approved after it ran, unless it needs two approvals.</summary>

@@ -44,7 +44,7 @@ public sealed class EvaluatedPolicy(PolicyDataSource data) : IStepPolicy
         var isUnasked = step.Decision.Verdict == Verdict.Allow && decision.Verdict == Verdict.RequireApproval && question.IsAsAnother;
         var exceeds = isRollback ? (decision.TwoKey && !step.Decision.TwoKey) || isUnasked
             : PolicyStrictness.Exceeds(decision, step, mode);
-        return exceeds ? $"this worker's policy asks for more than was approved: {decision.Reason}" : null;
+        return exceeds ? $"this worker's policy requires more approval than was given: {decision.Reason}" : null;
     }
 
     private sealed record Asked(PolicyData Data, EnvironmentProfile Profile, ValidationMode? Mode, bool IsRollback);

@@ -33,7 +33,7 @@ internal sealed class GivenFiles(IAgentServer server, WorkFolders folders)
             }
             catch (Exception error) when (error is AgentServerException or IOException or UnauthorizedAccessException or OperationCanceledException)
             {
-                return ([], $"the file {file.Name} cannot be had: {error.Message}");
+                return ([], $"cannot download the file {file.Name}: {error.Message}");
             }
         }
 
@@ -50,14 +50,14 @@ internal sealed class GivenFiles(IAgentServer server, WorkFolders folders)
     {
         // The digest came over the wire.
         if (!InputFile.IsDigest(file.Sha256))
-            throw new IOException("its digest is none");
+            throw new IOException("its digest is invalid");
         var folder = folders.FilesAt(command.AssignmentId);
         var path = Path.Combine(folder, file.Sha256);
         if (File.Exists(path))
             return path;
         var content = await server.LoadFile(command.SessionId, file.Sha256, cancellationToken);
         if (Convert.ToHexStringLower(SHA256.HashData(content)) != file.Sha256)
-            throw new IOException("what came is not what was approved");
+            throw new IOException("the downloaded content does not match the approved file");
         WorkFolders.Make(folder);
         await File.WriteAllBytesAsync(path + ".part", content, cancellationToken);
         File.SetUnixFileMode(path + ".part", ReadOnly);

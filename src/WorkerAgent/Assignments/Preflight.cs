@@ -102,7 +102,7 @@ internal sealed class Preflight(
             .Select(check => new PreflightCheck(
                 "sandbox." + check.Name,
                 check.Ok || !check.Required,
-                check.Ok ? check.Detail : check.Detail + (check.Required ? "" : " (not demanded)")
+                check.Ok ? check.Detail : check.Detail + (check.Required ? "" : " (not required)")
             ));
     }
 
@@ -114,7 +114,7 @@ internal sealed class Preflight(
         if (step.Network.IsEmpty)
             return null;
         return SandboxProfile.Find(step.SandboxProfile) is { AllowsNetwork: false }
-            ? $"profile {step.SandboxProfile} gives no step the network"
+            ? $"profile {step.SandboxProfile} does not allow network access"
             : step.Network.Select(targets.Refusal).FirstOrDefault(refusal => refusal is not null);
     }
 }

@@ -78,7 +78,7 @@ internal static class StepReports
         IdempotencyKey = step.Key.ToString(),
         Status = StepOutcome.Unknown,
         Reason = StepReason.WorkerLost,
-        Detail = "the worker stopped while the step ran; whether it did its work is not known",
+        Detail = "the worker stopped while the step was running, so the outcome is unknown",
         Hosts = HostsOf(step),
     };
 
@@ -103,7 +103,7 @@ internal static class StepReports
         State = StepState.Failed,
         Outcome = StepOutcome.NotRun,
         Reason = StepReason.WorkerLost,
-        Detail = isExplained ? "the worker stopped before it began there" : null,
+        Detail = isExplained ? "the worker stopped before the step started on this host" : null,
     };
 
     /// <summary>A command of an assignment that is not held here, and that the journal says nothing of.</summary>
@@ -137,7 +137,7 @@ internal static class StepReports
             Status = mayHaveRun ? StepOutcome.Unknown : StepOutcome.Failed,
             Reason = StepReason.SandboxError,
             Detail = mayHaveRun
-                ? "the worker failed while the step ran; whether it did its work is not known (see the worker's log)"
+                ? "the worker failed while the step was running, so the outcome is unknown (see the worker's log)"
                 : "the worker failed before the step ran (see the worker's log)",
         };
 

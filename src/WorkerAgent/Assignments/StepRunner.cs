@@ -70,7 +70,7 @@ internal sealed partial class StepRunner(
         var intended = Note(new IntentRecord(run.Key, command.SessionId, command.Digest) { Hosts = hosts });
         var end = await HasTurn(command, run)
             ? await Begun(assignment, step, command, run)
-            : StepEnd.NotRun(StepReason.Cancelled, "stopped while it waited for its turn");
+            : StepEnd.NotRun(StepReason.Cancelled, "stopped while waiting in the queue");
         // The end counts behind this line: a copy of the command that is on its way must find it in the journal, or it would run.
         await intended;
         return end;
@@ -82,7 +82,7 @@ internal sealed partial class StepRunner(
         {
             // The session waits for the end of a step that it stopped, not for that of an assignment which it revoked.
             if (!await HoldsLease(command, run.Stop.Token))
-                return run.IsRevoked ? null : StepEnd.NotRun(StepReason.Cancelled, "stopped while it waited for the orchestrator's word");
+                return run.IsRevoked ? null : StepEnd.NotRun(StepReason.Cancelled, "stopped while waiting for confirmation from the server");
             using var span = StepSpans.Begin(command, step?.SandboxProfile);
             var end = await Execute(assignment, step, command, run);
             StepSpans.End(span, end);
@@ -244,12 +244,13 @@ internal sealed partial class StepRunner(
         }
     }
 
-    [LoggerMessage(3211, LogLevel.Information, "session {SessionId} step {StepNumber} attempt {Attempt} started, command_hash {CommandHash}")]
+    [LoggerMessage(3211, LogLevel.Information, "run {SessionId} step {StepNumber} attempt {Attempt} started, command_hash {CommandHash}")]
     private static partial void LogStarted(ILogger logger, long sessionId, int stepNumber, int attempt, string commandHash);
 
     [LoggerMessage(
         EventId = 3212,
-        Message = "session {SessionId} step {StepNumber} attempt {Attempt} ended: {Outcome}, reason {Reason}, exit code {ExitCode}, after {ExecutionMs} ms under {SandboxProfile}"
+        Message = "run {SessionId} step {StepNumber} attempt {Attempt} ended: {Outcome}, reason {Reason}, exit code {ExitCode}, after {ExecutionMs} "
+            + "ms under {SandboxProfile}"
     )]
     private static partial void LogEnded(
         ILogger logger,
@@ -267,11 +268,12 @@ internal sealed partial class StepRunner(
     [LoggerMessage(
         3213,
         LogLevel.Warning,
-        "session {SessionId} step {StepNumber} attempt {Attempt} waits: the orchestrator does not answer, and without its word nothing starts"
+        "run {SessionId} step {StepNumber} attempt {Attempt} is waiting: the server is not responding and must confirm the step before it starts"
     )]
     private static partial void LogNoLease(ILogger logger, long sessionId, int stepNumber, int attempt);
 
-    [LoggerMessage(3205, LogLevel.Information, "session {SessionId} step {StepNumber} attempt {Attempt} waits: as many steps run as may at once")]
+    [LoggerMessage(3205, LogLevel.Information,
+        "run {SessionId} step {StepNumber} attempt {Attempt} is waiting: the worker is at its concurrency limit")]
     private static partial void LogWaits(ILogger logger, long sessionId, int stepNumber, int attempt);
 
     [LoggerMessage(3204, LogLevel.Error, "journal: {Problem}")]

@@ -101,7 +101,7 @@ internal sealed partial class WorkFolders(string dataFolder, TimeProvider time)
     {
         // The id came over the wire.
         if (assignment.Value.Length is 0 or > 128 || assignment.Value.AsSpan().ContainsAnyExcept(Safe) || assignment.Value[0] == '.')
-            throw new ArgumentException("an assignment id that is no file name", nameof(assignment));
+            throw new ArgumentException("the assignment ID is not a valid file name", nameof(assignment));
         return Path.Combine(_root, assignment.Value);
     }
 

@@ -98,7 +98,7 @@ internal sealed partial class AgentConnection(
         while (await link.Receive(cancellationToken) is { IsEmpty: false } frames)
             foreach (var frame in frames)
                 assignments.Handle(frame);
-        throw new AgentServerException("unreachable", "the orchestrator closed the channel");
+        throw new AgentServerException("unreachable", "the server closed the channel");
     }
 
     private async Task Send(IAgentLink link, CancellationToken cancellationToken)
@@ -185,17 +185,17 @@ internal sealed partial class AgentConnection(
         }
     }
 
-    private static AgentServerException NotRegistered() => new(NotRegisteredCode, "the orchestrator does not know this worker; it registers again");
+    private static AgentServerException NotRegistered() => new(NotRegisteredCode, "the server does not recognize this worker; registering again");
 
     [LoggerMessage(3001, LogLevel.Information, "worker {WorkerId} connected to {Server}")]
     private static partial void LogConnected(ILogger logger, string workerId, string server);
 
-    [LoggerMessage(3002, LogLevel.Warning, "no connection to {Server} ({Code}): {Problem}")]
+    [LoggerMessage(3002, LogLevel.Warning, "cannot connect to {Server} ({Code}): {Problem}")]
     private static partial void LogLost(ILogger logger, string server, string code, string problem);
 
     [LoggerMessage(3003, LogLevel.Warning, "heartbeat failed ({Code}): {Problem}")]
     private static partial void LogNoHeartbeat(ILogger logger, string code, string problem);
 
-    [LoggerMessage(3004, LogLevel.Error, "the channel failed here")]
+    [LoggerMessage(3004, LogLevel.Error, "the channel failed because of an error in the worker")]
     private static partial void LogFault(ILogger logger, Exception error);
 }

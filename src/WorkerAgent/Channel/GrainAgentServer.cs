@@ -49,7 +49,7 @@ internal sealed class GrainAgentServer(GatewayClient client, TimeSpan pingInterv
         }
         catch (JsonException)
         {
-            throw new AgentServerException(GatewayException.Unreachable, "the reply with the credentials is malformed");
+            throw new AgentServerException(GatewayException.Unreachable, "the credentials response is malformed");
         }
         finally
         {

@@ -82,7 +82,7 @@ internal sealed partial class HttpAgentServer : IAgentServer
         );
         await ThrowIfRefused(answer, cancellationToken);
         var registered = await answer.Content.ReadFromJsonAsync(AnswerJson.Default.RegisterAnswer, cancellationToken)
-            ?? throw new AgentServerException("unreachable", "an empty answer to register");
+            ?? throw new AgentServerException("unreachable", "the registration response is empty");
         // A path on this same server, never another address.
         if (registered.Channel is ['/', not '/', ..] channel && !channel.Contains('\\', StringComparison.Ordinal))
             _channel = channel;
@@ -135,11 +135,12 @@ internal sealed partial class HttpAgentServer : IAgentServer
         {
             var size = answer.Content.Headers.ContentLength is { } length and <= LeaseAnswer.Limit
                 ? (int)length
-                : throw new JsonException("an answer of no or too large a size");
+                : throw new JsonException("the response size is missing or too large");
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             limit.CancelAfter(CallLimit);
             await using var stream = await answer.Content.ReadAsStreamAsync(limit.Token);
-            using var body = await SecretBuffer.ReadToEnd(stream, size, limit.Token) ?? throw new JsonException("an answer longer than it said");
+            using var body = await SecretBuffer.ReadToEnd(stream, size, limit.Token) ?? throw new JsonException(
+                "the response is longer than its declared size");
             return LeaseAnswer.Read(body.GetSpan());
         }
         catch (Exception error)
@@ -147,7 +148,7 @@ internal sealed partial class HttpAgentServer : IAgentServer
                 || (error is OperationCanceledException && !cancellationToken.IsCancellationRequested)
             )
         {
-            throw new AgentServerException("unreachable", $"the credentials did not arrive whole: {error.GetType().Name}");
+            throw new AgentServerException("unreachable", $"the credentials response is incomplete: {error.GetType().Name}");
         }
     }
 
@@ -175,7 +176,7 @@ internal sealed partial class HttpAgentServer : IAgentServer
         var given = await answer.Content.ReadFromJsonAsync(AnswerJson.Default.CertificatesAnswer, cancellationToken);
         return given is { Certificates.IsDefaultOrEmpty: false }
             ? given.Certificates
-            : throw new AgentServerException("unreachable", "an empty answer");
+            : throw new AgentServerException("unreachable", "the response is empty");
     }
 
     /// <inheritdoc/>
@@ -191,7 +192,7 @@ internal sealed partial class HttpAgentServer : IAgentServer
             var content = new byte[
                 answer.Content.Headers.ContentLength is { } length and <= InputFile.MaxBytes
                     ? (int)length
-                    : throw new IOException("it has no or too large a size")
+                    : throw new IOException("its size is missing or too large")
             ];
             await using var stream = await answer.Content.ReadAsStreamAsync(limit.Token);
             await stream.ReadExactlyAsync(content, limit.Token);
@@ -200,7 +201,7 @@ internal sealed partial class HttpAgentServer : IAgentServer
         catch (Exception error)
             when (error is HttpRequestException or IOException || (error is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
-            throw new AgentServerException("unreachable", $"it did not arrive whole: {error.Message}", error);
+            throw new AgentServerException("unreachable", $"the download is incomplete: {error.Message}", error);
         }
     }
 
@@ -210,7 +211,7 @@ internal sealed partial class HttpAgentServer : IAgentServer
         using var answer = await Call(() => _http.GetAsync(new Uri(KeptFiles(session), UriKind.Relative), cancellationToken));
         await ThrowIfRefused(answer, cancellationToken);
         return await answer.Content.ReadFromJsonAsync(AnswerJson.Default.KeptFileRoom, cancellationToken)
-            ?? throw new AgentServerException("unreachable", "an empty answer");
+            ?? throw new AgentServerException("unreachable", "the response is empty");
     }
 
     /// <inheritdoc/>
@@ -228,12 +229,12 @@ internal sealed partial class HttpAgentServer : IAgentServer
             using var answer = await Call(() => _socketInvoker.SendAsync(request, limit.Token));
             await ThrowIfRefused(answer, limit.Token);
             var stand = await answer.Content.ReadFromJsonAsync(AnswerJson.Default.KeepAnswer, limit.Token);
-            return stand is null ? throw new AgentServerException("unreachable", "an empty answer") : new(stand.Stored, stand.Whole);
+            return stand is null ? throw new AgentServerException("unreachable", "the response is empty") : new(stand.Stored, stand.Whole);
         }
         catch (Exception error)
             when (error is HttpRequestException or IOException || (error is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
-            throw new AgentServerException("unreachable", $"a piece of a file was not confirmed: {error.Message}", error);
+            throw new AgentServerException("unreachable", $"the server did not confirm a file chunk: {error.Message}", error);
         }
     }
 
@@ -287,7 +288,7 @@ internal sealed partial class HttpAgentServer : IAgentServer
         }
         catch (TaskCanceledException error) when (error.InnerException is TimeoutException)
         {
-            throw new AgentServerException("unreachable", $"no answer within {CallLimit.TotalSeconds:0} s", error);
+            throw new AgentServerException("unreachable", $"no response within {CallLimit.TotalSeconds:0} s", error);
         }
     }
 
@@ -305,7 +306,7 @@ internal sealed partial class HttpAgentServer : IAgentServer
             // Not a problem document: the status has to do.
         }
 
-        throw new AgentServerException(problem?.Code ?? "unavailable", problem?.Detail ?? $"the orchestrator answered {(int)answer.StatusCode}");
+        throw new AgentServerException(problem?.Code ?? "unavailable", problem?.Detail ?? $"the server returned {(int)answer.StatusCode}");
     }
 
     private static string Reason(Exception error)

@@ -108,7 +108,7 @@ internal sealed class WebSocketAgentLink(WebSocket socket, Action<string> badFra
             if (length < _incoming.Length)
                 continue;
             if (length >= LargestMessageBytes)
-                throw new AgentServerException("message_too_large", $"the orchestrator sent a message of more than {LargestMessageBytes} bytes");
+                throw new AgentServerException("message_too_large", $"the server sent a message larger than {LargestMessageBytes} bytes");
             Array.Resize(ref _incoming, Math.Min(LargestMessageBytes, 2 * length));
         }
     }

@@ -32,7 +32,7 @@ internal static class ConnectorProgram
         using var ending = new StepEnding(Console.OpenStandardInput(), Environment.GetEnvironmentVariable(ClientConnector.TimeVariable));
         return arguments is [var name, .. var command] && Clients.TryGetValue(name, out var client)
             ? await client(command, ending)
-            : await Refuse("there is no such connector");
+            : await Refuse("unknown connector");
     }
 
     private static Func<string[], StepEnding, Task<int>> Client<TCall>(Reader<TCall> read, Func<TCall, StepEnding, Task<int>> run)

@@ -60,7 +60,7 @@ internal sealed class ServiceClient : IDisposable
 
         if (authorities.Count > 0)
             return new ServiceClient(authorities);
-        problem = $"--ca {file} has no certificate in PEM form";
+        problem = $"--ca {file} does not contain a PEM certificate";
         return null;
     }
 
@@ -69,7 +69,7 @@ internal sealed class ServiceClient : IDisposable
     {
         var text = error.InnerException is { } inner ? $"{error.Message} {inner.Message}" : error.Message;
         var isUntrusted = !hasOwnAuthority && error is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError };
-        return text.ReplaceLineEndings(" ") + (isUntrusted ? " --ca FILE names the authority of a service that has its own." : "");
+        return text.ReplaceLineEndings(" ") + (isUntrusted ? " If the service uses a private CA, specify it with --ca FILE." : "");
     }
 
     public void Dispose() => Http.Dispose();

@@ -22,7 +22,7 @@ internal sealed partial class LeaseRenewer(
     /// <summary>Longest lease; one that Vault makes longer is given back.</summary>
     internal const int LongestSeconds = 300;
 
-    private const string MaxTtlReached = "max_ttl of its role is shorter than the step";
+    private const string MaxTtlReached = "the role's max_ttl is shorter than the step's duration";
     private const string Token = "the token";
     private readonly RenewalPlan _plan = new(time);
     private readonly CancellationTokenSource _over = new();
@@ -67,7 +67,8 @@ internal sealed partial class LeaseRenewer(
         if (wanted.Count == 0)
             return;
         if (vault is null)
-            throw new VaultException("the credential is in Vault and this worker knows none: set CAVRA_VAULT__ADDRESS and how to log in");
+            throw new VaultException(
+                "the credential is in Vault, but Vault is not configured on this worker. Set CAVRA_VAULT__ADDRESS and a login method");
         using var correlation = Correlate();
         var login = time.GetTimestamp();
         _session = await vault.LogInAsync(cancellationToken);
@@ -88,8 +89,8 @@ internal sealed partial class LeaseRenewer(
         (_secrets[lease.LeaseId], _requestIds[lease.LeaseId]) = (secret, secret.RequestId);
         if (secret.LeaseS > LongestSeconds)
             throw new VaultException(
-                $"Vault gave {lease.CredentialId} for {secret.LeaseS} s, at most {LongestSeconds} s are allowed: set default_ttl of its role to " +
-                "5m or less, and max_ttl to at least the longest step");
+                $"Vault issued {lease.CredentialId} for {secret.LeaseS} s, but the maximum is {LongestSeconds} s. Set the role's default_ttl to 5m "
+                    + "or less, and its max_ttl to at least the duration of the longest step");
         var seconds = TtlOf(lease, secret);
         if (secret.LeaseId.Length > 0)
         {
@@ -228,7 +229,7 @@ internal sealed partial class LeaseRenewer(
         {
             await _session.Client.Revoke(_session.Token, id, cancellationToken);
             _plan.Set(lease.LeaseId, asked, 0);
-            throw new VaultException($"renewed for {seconds} s, at most {LongestSeconds} s are allowed: the lease was revoked");
+            throw new VaultException($"renewed for {seconds} s, but the maximum is {LongestSeconds} s, so the lease was revoked");
         }
 
         _plan.Set(lease.LeaseId, asked, seconds);
@@ -274,12 +275,13 @@ internal sealed partial class LeaseRenewer(
     private static partial void LogNotRenewed(ILogger logger, string leaseId, string problem);
 
     [LoggerMessage(3504, LogLevel.Error,
-        "session {SessionId} step {StepNumber}: the lease of {CredentialId} ended at Vault while the step went on: {Problem}")]
+        "run {SessionId} step {StepNumber}: the Vault lease for {CredentialId} expired while the step was running: {Problem}")]
     private static partial void LogLost(ILogger logger, long sessionId, int stepNumber, string credentialId, string problem);
 
-    [LoggerMessage(3502, LogLevel.Error, "session {SessionId} step {StepNumber}: leases could not be revoked and are left to their time: {Problem}")]
+    [LoggerMessage(3502, LogLevel.Error,
+        "run {SessionId} step {StepNumber}: leases could not be revoked and remain valid until they expire: {Problem}")]
     private static partial void LogNotRevoked(ILogger logger, long sessionId, int stepNumber, string problem);
 
-    [LoggerMessage(3503, LogLevel.Warning, "session {SessionId} step {StepNumber}: the orchestrator could not be told of leases: {Problem}")]
+    [LoggerMessage(3503, LogLevel.Warning, "run {SessionId} step {StepNumber}: could not report leases to the server: {Problem}")]
     private static partial void LogNotTold(ILogger logger, long sessionId, int stepNumber, string problem);
 }

@@ -55,7 +55,7 @@ internal sealed class LeasedCredentials(
         catch (Exception error)
             when (error is VaultException or AgentServerException or SecretMemoryException or SecretRefusedException or OperationCanceledException)
         {
-            var why = error is OperationCanceledException ? "stopped before the credentials were there" : error.Message;
+            var why = error is OperationCanceledException ? "stopped while waiting for credentials" : error.Message;
             await Patiently(hold.End(treeGone: true, why));
             return StepCredentials.Refused(why);
         }
@@ -81,7 +81,7 @@ internal sealed class LeasedCredentials(
         foreach (var use in uses)
         {
             var lease = hold.Leases.FirstOrDefault(l => l.CredentialId == use.Id)
-                ?? throw new VaultException($"the orchestrator gave no lease for {use.Id}");
+                ?? throw new VaultException($"the server did not issue a lease for {use.Id}");
             var value = hold.Value(lease);
             files.Add(new CredentialFile(use.Id, value.Memory));
             if (hold.User(lease) is { } user)
@@ -90,7 +90,8 @@ internal sealed class LeasedCredentials(
             if (use.Env is not { } name)
                 continue;
             if (value.GetSpan().Contains((byte)0))
-                throw new VaultException($"{use.Id} holds a NUL, which no environment variable can: take it from its file");
+                throw new VaultException(
+                    $"{use.Id} contains a NUL byte and cannot be passed as an environment variable. Read it from its file instead");
             variables.Add(new SecretVariable(name, value.Memory));
         }
 
@@ -102,7 +103,7 @@ internal sealed class LeasedCredentials(
                 Ids = [.. uses.Select(use => use.Id)],
                 DescribeExpiry = hold.DescribeExpiry,
             }
-            : throw new VaultException($"two of the credentials {Names(uses)} would be the same file");
+            : throw new VaultException($"two of the credentials {Names(uses)} map to the same file name");
     }
 
     private async Task Patiently(Task ending)

@@ -35,13 +35,13 @@ internal sealed partial class CommandProcess
         {
             problem = prefix + step.Redactor.Text(problem);
             if (!hasSucceeded)
-                await pump.Say($"no files were kept: {problem}\n");
+                await pump.Say($"no artifacts were saved: {problem}\n");
             var reason = cancellationToken.IsCancellationRequested ? StepReason.Cancelled : StepReason.ExpectationFailed;
             return hasSucceeded ? Failed(end, problem) with { Reason = reason } : end;
         }
 
         foreach (var file in kept)
-            await pump.Say($"{prefix}kept {file.Name}, {FileKeeper.Bytes(file.Size)}, SHA-256 {file.Sha256}\n");
+            await pump.Say($"{prefix}saved artifact {file.Name}, {FileKeeper.Bytes(file.Size)}, SHA-256 {file.Sha256}\n");
         foreach (var pattern in keeper.Names.Where(pattern => !kept.Any(file => KeptFile.Fits(pattern, file.Name))))
             await pump.Say($"{prefix}keep: no file matches '{pattern}'\n");
         return kept.IsEmpty ? end : end with { KeptFiles = kept };
@@ -64,17 +64,17 @@ internal sealed partial class CommandProcess
             }
 
             if (requiresNames && keeper.Names.FirstOrDefault(name => !KeptFile.IsPattern(name) && files.All(f => f.Name != name)) is { } missing)
-                problem ??= $"the step left no plain file {missing}, which it is to keep";
+                problem ??= $"the step did not create the regular file {missing}, which is listed in keep";
             return problem is null ? await keeper.Keep(files, step.Redactor, cancellationToken) : ([], problem);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            return ([], "stopped while its files were stored: none is kept");
+            return ([], "stopped while saving artifacts, so none were saved");
         }
         catch (Exception error) when (
             error is AgentServerException or IOException or UnauthorizedAccessException or OperationCanceledException or SandboxException)
         {
-            return ([], $"its files are not kept: {error.Message}");
+            return ([], $"the artifacts could not be saved: {error.Message}");
         }
         finally
         {
@@ -98,7 +98,7 @@ internal sealed partial class CommandProcess
             return Task.CompletedTask;
         var named = left.Take(MostNamed).Select(f => $"{f.Name} ({FileKeeper.Bytes(f.Size)})");
         var names = string.Join(", ", named) + (left.Count > MostNamed ? ", ..." : "");
-        return pump.Say($"left in /work, which goes when the run ends: {step.Redactor.Text(names)}. keep stores files with the run\n");
+        return pump.Say($"files left in /work are deleted when the run ends: {step.Redactor.Text(names)}. Use keep to save them as artifacts\n");
     }
 
     private static bool Uses(PlannedStep step, string name) =>
@@ -111,13 +111,13 @@ internal sealed partial class CommandProcess
     {
         using var answer = new MemoryStream();
         if (await Ask(step, host, "", answer, MostAnswer, cancellationToken) is { } problem)
-            return ([], $"the files to keep cannot be listed: {problem}");
+            return ([], $"cannot list the artifacts: {problem}");
         var found = new List<LeftFile>();
         foreach (var line in Encoding.UTF8.GetString(answer.ToArray()).Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
             if (line.Split(" ./", 2) is not [var size, var name]
                 || !long.TryParse(size, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes))
-                return ([], "a file to keep has a line break in its name. Rename the file");
+                return ([], "an artifact has a line break in its name. Rename the file");
             if (found.TrueForAll(known => known.Name != name))
                 found.Add(new LeftFile(name, "", bytes));
         }
@@ -137,7 +137,7 @@ internal sealed partial class CommandProcess
         {
             await using var to = new FileStream(file.Path, FileMode.CreateNew, FileAccess.Write, FileShare.None);
             if (await Ask(step, host, "./" + file.Name, to, file.Size, cancellationToken) is { } problem)
-                return ([], $"{file.Name} is not kept: {problem}");
+                return ([], $"{file.Name} was not saved: {problem}");
             // A host sends nothing both for an empty file and for a missing one.
             var (present, listProblem) = to.Length > 0 || file.Size == 0 ? ([file], null) : await Remote(step, host, cancellationToken);
             if (listProblem is not null)
@@ -183,8 +183,8 @@ internal sealed partial class CommandProcess
         cancellationToken.ThrowIfCancellationRequested();
         return error.ExitCode switch
         {
-            null => "the connection broke",
-            0 when isLonger && wanted.Length == 0 => $"more than {KeptFile.MaxFiles} files match. Pack them into one",
+            null => "the connection was lost",
+            0 when isLonger && wanted.Length == 0 => $"more than {KeptFile.MaxFiles} files match. Combine them into one archive",
             0 => null,
             _ => step.Redactor.Text(said.Trim()) is { Length: > 0 } words ? words : $"exit code {error.ExitCode}",
         };

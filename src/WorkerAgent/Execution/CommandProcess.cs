@@ -105,12 +105,12 @@ internal sealed partial class CommandProcess(ISandboxLauncher launcher, TargetRe
         }
         catch (OperationCanceledException) when (host is not null)
         {
-            var limit = $"the step's {step.Timeout.TotalSeconds:0} s";
-            return StepEnd.NotRun(StepReason.Unreachable, $"{host.Name} cannot be reached: it did not answer within {limit}");
+            var limit = $"the step's timeout of {step.Timeout.TotalSeconds:0} s";
+            return StepEnd.NotRun(StepReason.Unreachable, $"{host.Name} cannot be reached: it did not respond within {limit}");
         }
         catch (AgentServerException error)
         {
-            return StepEnd.NotRun(StepReason.CredentialError, $"no certificate for the login at {host?.Name ?? "its hosts"}: {error.Message}");
+            return StepEnd.NotRun(StepReason.CredentialError, $"could not get an SSH certificate for {host?.Name ?? "its hosts"}: {error.Message}");
         }
         catch (SandboxException error)
         {
@@ -386,7 +386,7 @@ internal sealed partial class CommandProcess(ISandboxLauncher launcher, TargetRe
     private static string Left(StepRun step, SandboxExit exit)
     {
         var names = string.Join(", ", exit.Left.Take(MostNamed)) + (exit.Left.Length > MostNamed ? ", ..." : "");
-        return $"left running in the background and ended with the step: {step.Redactor.Text(names)}. "
-            + "What is to outlive a step belongs to a service manager\n";
+        return $"background processes were terminated when the step finished: {step.Redactor.Text(names)}. Use a service manager for processes that "
+            + "must outlive a step\n";
     }
 }

@@ -29,7 +29,7 @@ internal static class Expectation
         }
         catch (Exception error) when (error is ArgumentException or NotSupportedException or RegexMatchTimeoutException)
         {
-            return (StepReason.ExpectationFailed, $"the expected pattern cannot be used: {error.Message}");
+            return (StepReason.ExpectationFailed, $"the expected pattern cannot be evaluated: {error.Message}");
         }
     }
 }

@@ -30,7 +30,7 @@ internal static class FoundOutputs
             if (!rule.Ignore.IsDefault && text?.Length >= Expectation.TailCharacters - 1)
             {
                 // Only the end is known then, and what people approve is all of it.
-                missing = "it printed more than 1 MiB, which is too much to compare";
+                missing = "the step printed more than 1 MiB, which is too much to compare";
                 return default;
             }
 
@@ -38,7 +38,7 @@ internal static class FoundOutputs
             {
                 if (!step.Hosts.IsEmpty && value.Length > HostData.MaxLength)
                 {
-                    missing = $"the output {rule.Name} has {value.Length} characters, on hosts at most {HostData.MaxLength} are handed on";
+                    missing = $"the output {rule.Name} has {value.Length} characters, but the limit for host outputs is {HostData.MaxLength}";
                     return default;
                 }
 
@@ -46,7 +46,7 @@ internal static class FoundOutputs
                 continue;
             }
 
-            missing = $"the output {rule.Name} is not there: {missing}";
+            missing = $"the output {rule.Name} was not found: {missing}";
             return default;
         }
 
@@ -62,14 +62,14 @@ internal static class FoundOutputs
             // No process of the step is left that could change it: what is looked at is what is read.
             if (!FileFacts.Of(path).IsPlainFile)
             {
-                problem = $"{name} is not a plain file";
+                problem = $"{name} is not a regular file";
                 return null;
             }
 
             using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
             if (file.Length > LongestFile)
             {
-                problem = $"{name} is longer than 1 MiB";
+                problem = $"{name} is larger than 1 MiB";
                 return null;
             }
 
@@ -78,7 +78,7 @@ internal static class FoundOutputs
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or Win32Exception)
         {
-            problem = $"the step left no file {name} that can be read";
+            problem = $"the step did not create a readable file {name}";
             return null;
         }
     }

@@ -95,7 +95,8 @@ internal sealed class HostLines : IDisposable
     {
         // Something on the host goes on after the process that started it was killed.
         if (facts.IsBusy && facts.End is null)
-            return Failed(StepOutcome.Unknown, end.Reason ?? StepReason.ConnectionLost, $"{host.Name} may still work on what it was given: {end.Detail}");
+            return Failed(StepOutcome.Unknown, end.Reason ?? StepReason.ConnectionLost,
+                $"the command may still be running on {host.Name}: {end.Detail}");
         // The detail already names the error. The last line of the error output is only a part of a source excerpt or a hint.
         if (!Told && end.Outcome != StepOutcome.Succeeded)
             return end with { StderrTail = "" };
@@ -117,16 +118,16 @@ internal sealed class HostLines : IDisposable
             case "failed":
                 return Failed(StepOutcome.Failed, StepReason.ExitCode, facts.Detail);
             case "unreachable" when facts.HasWorked:
-                return Failed(StepOutcome.Unknown, StepReason.ConnectionLost, $"the connection to {host.Name} broke: {facts.Detail}");
+                return Failed(StepOutcome.Unknown, StepReason.ConnectionLost, $"the connection to {host.Name} was lost: {facts.Detail}");
             case "stopped" or null when facts.HasWorked:
                 return Failed(StepOutcome.Failed, end.Reason ?? StepReason.Cancelled, facts.Detail is { Length: > 0 } detail ? detail : end.Detail);
             case null when end.Reason == StepReason.ExitCode && _hosts.Values.All(other => other.End is null):
-                return StepEnd.NotRun(StepReason.ExitCode, $"it ended before {host.Name} had its turn: {end.Detail}");
+                return StepEnd.NotRun(StepReason.ExitCode, $"the process exited before it reached {host.Name}: {end.Detail}");
             case "unreachable" or null when end.Reason is not (StepReason.Timeout or StepReason.Cancelled):
                 return DescribeUnreached(host, facts, end);
             default:
                 var cause = facts.End == "waiting" ? facts.Detail : "";
-                return StepEnd.NotRun(end.Reason ?? StepReason.Cancelled, $"it ended before {host.Name} had its turn{cause}");
+                return StepEnd.NotRun(end.Reason ?? StepReason.Cancelled, $"the process exited before it reached {host.Name}{cause}");
         }
     }
 

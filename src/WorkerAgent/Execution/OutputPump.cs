@@ -134,7 +134,8 @@ internal sealed class OutputPump : IAsyncDisposable
         Truncated = true;
         await Send();
         var limit = string.Create(CultureInfo.InvariantCulture, $"output limit of {_limitBytes} bytes reached");
-        await Deliver((Status, null), $"{limit}: of what follows only the end is kept, and shown when the command has ended; the step goes on\n");
+        await Deliver((Status, null),
+            $"{limit}. The step is still running. Only the end of the remaining output is kept, and it is shown when the command finishes\n");
     }
 
     private async ValueTask Put(OutputStream stream, string text)

@@ -33,6 +33,6 @@ internal sealed class OutputRest(int limitBytes)
             end = end[1..];
         var missing = _bytes - Encoding.UTF8.GetByteCount(end);
         var lines = _lines - end.AsSpan().Count('\n');
-        return string.Create(CultureInfo.InvariantCulture, $"\n[... {missing:N0} bytes with {lines:N0} line ends are missing here ...]\n{end}");
+        return string.Create(CultureInfo.InvariantCulture, $"\n[... {missing:N0} bytes ({lines:N0} lines) omitted ...]\n{end}");
     }
 }

@@ -48,7 +48,7 @@ internal sealed class PreviewGuard(CommandProcess commands, StepRun step, IStepO
         return changed.Count == 0 ? null : hosts.ToDictionary(
             h => h.Name,
             h => changed.GetValueOrDefault(h.Name)
-                ?? StepEnd.NotRun(StepReason.DigestMismatch, $"not begun, because something else would happen on {changed.Keys.First()}"),
+                ?? StepEnd.NotRun(StepReason.DigestMismatch, $"not started because the preview changed on {changed.Keys.First()}"),
             StringComparer.Ordinal);
     }
 
@@ -67,13 +67,15 @@ internal sealed class PreviewGuard(CommandProcess commands, StepRun step, IStepO
     private async Task<StepEnd?> Compare(string? host, StepEnd now)
     {
         if (now.Outcome != StepOutcome.Succeeded)
-            return StepEnd.NotRun(now.Reason ?? StepReason.ExitCode, $"its preview failed, so it was not begun: {now.Detail}") with { TreeGone = now.TreeGone };
+            return StepEnd.NotRun(now.Reason ?? StepReason.ExitCode,
+                $"not started because its preview failed: {now.Detail}") with { TreeGone = now.TreeGone };
         var planned = step.Planned!;
         var seen = host is not null && !planned.HostValues.IsDefault ? planned.HostValues.First(v => v.Host == host).Values : planned.Values;
         if (seen.First(v => v.Name == _preview!.Found).Value == now.Outputs.Single().Value)
             return null;
         await pump.Say($"what would change now{(host is null ? "" : " on " + host)}:\n{now.StdoutTail.TrimEnd('\n')}\n");
         return StepEnd.NotRun(
-            StepReason.DigestMismatch, "something else would happen now than when people decided; the preview before this step shows what they saw");
+            StepReason.DigestMismatch,
+                "the preview has changed since it was approved; the approved version is in the output of the preview before this step");
     }
 }

@@ -153,12 +153,12 @@ internal sealed class RolloutRun(CommandProcess commands, StepRun step, IStepObs
             {
                 Outcome = _ended.Count == 0 ? StepOutcome.NotRun : StepOutcome.Failed,
                 Reason = StepReason.Cancelled,
-                Detail = $"stopped; {notBegun} {(notBegun == 1 ? "host has" : "hosts have")} not begun",
+                Detail = $"stopped; {notBegun} {(notBegun == 1 ? "host has" : "hosts have")} not started",
             };
 
         var first = failed.Find(e => e.End.Reason == StepReason.HostKeyChanged) is { Host: not null } changed ? changed : failed[0];
         var names = string.Join(", ", failed.Take(MostNamed).Select(e => e.Host.Name)) + (failed.Count > MostNamed ? ", ..." : "");
-        var rest = notBegun == 0 ? "" : $"; {notBegun} not begun";
+        var rest = notBegun == 0 ? "" : $"; {notBegun} not started";
         return new StepEnd
         {
             // Where it ran on no host, there is nothing to take back. Where it may still run, a rollback would meet it.

@@ -26,7 +26,7 @@ internal sealed class SandboxStepExecutor(
         if (!step.Network.IsEmpty && !step.Profile.AllowsNetwork)
             return StepEnd.NotRun(
                 StepReason.SandboxError,
-                $"sandbox.{SandboxControls.NoEgress}: profile {step.Profile.Name} gives no step the network"
+                $"sandbox.{SandboxControls.NoEgress}: profile {step.Profile.Name} does not allow network access"
             );
         if (step.Profile.Proven && (proofs.Fresh(step.Profile) ?? await proofs.Prove(step.Profile, cancellationToken)).Broken is { } broken)
             return StepEnd.NotRun(StepReason.SandboxError, $"sandbox.{broken.Control}: probe {broken.Name}: {broken.Broken}");

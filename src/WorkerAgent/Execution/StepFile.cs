@@ -24,7 +24,7 @@ internal sealed record StepFile(InputFile Input, string Source)
         while (await file.ReadAtLeastAsync(read, LineBytes, throwOnEndOfStream: false) is > 0 and var length)
         {
             if (Base64.EncodeToUtf8(read.AsSpan(0, length), line, out _, out var written) != OperationStatus.Done)
-                throw new InvalidOperationException("a line of base64 did not fit");
+                throw new InvalidOperationException("a base64 line exceeds its buffer");
             line[written] = (byte)'\n';
             await script.WriteAsync(line.AsMemory(0, written + 1));
         }

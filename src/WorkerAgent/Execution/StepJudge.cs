@@ -99,19 +99,20 @@ internal static class StepJudge
     }
 
     private static string MemoryLimit(StepRun step) =>
-        $"the kernel ended one of its processes, because it may use {step.Profile.Limits.MemoryBytes / (1024 * 1024)} MiB of memory together";
+        $"the kernel killed a process because the step exceeded its memory limit of {step.Profile.Limits.MemoryBytes / (1024 * 1024)} MiB";
 
     /// <summary>The client's last word, or, where it only saw its connection closed, what really went wrong.</summary>
     private static string Said(RunningCommand running, MarkedStream marked) =>
         !marked.Began && running.Process.Problem is { } problem ? problem : marked.Said;
 
     private static string Why(RunningCommand running, Stopped stopped) =>
-        stopped.By == StepStop.Request ? "stopped" : $"ran longer than {running.Step.Timeout.TotalSeconds:0} s";
+        stopped.By == StepStop.Request ? "stopped" : $"timed out after {running.Step.Timeout.TotalSeconds:0} s";
 
     private static StepEnd Ended(RunningCommand running, Stopped stopped) => new()
     {
         Outcome = StepOutcome.Failed,
         Reason = stopped.By == StepStop.Request ? StepReason.Cancelled : StepReason.Timeout,
-        Detail = $"{Why(running, stopped)}; {(running.Host is { } host ? $"what it had started on {host.Name} was ended" : "its process tree was killed")}",
+        Detail = $"{Why(running, stopped)}; "
+            + $"{(running.Host is { } host ? $"its processes on {host.Name} were terminated" : "its process tree was killed")}",
     };
 }

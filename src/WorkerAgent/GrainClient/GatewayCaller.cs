@@ -66,7 +66,7 @@ internal sealed class GatewayCaller(GrainClientOptions options) : IAsyncDisposab
         }
         catch (TimeoutException e)
         {
-            throw new GatewayException(GatewayException.Unreachable, $"{connection.Address} did not answer within {timeout.TotalSeconds:0} s", e);
+            throw new GatewayException(GatewayException.Unreachable, $"{connection.Address} did not respond within {timeout.TotalSeconds:0} s", e);
         }
         catch (OrleansException e)
         {
@@ -112,7 +112,8 @@ internal sealed class GatewayCaller(GrainClientOptions options) : IAsyncDisposab
         catch (ArgumentException e)
         {
             await connection.DisposeAsync();
-            throw new GatewayException(GatewayException.Unreachable, $"the silo at {connection.Address} does not serve workers. Upgrade it", e);
+            throw new GatewayException(GatewayException.Unreachable,
+                $"the silo at {connection.Address} does not support worker connections. Upgrade it", e);
         }
     }
 

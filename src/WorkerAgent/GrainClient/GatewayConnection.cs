@@ -90,10 +90,10 @@ internal sealed class GatewayConnection : IAsyncDisposable
     private string DescribeFailure(Exception error, string clusterId)
     {
         if (_certificateProblem is not null) return _certificateProblem;
-        if (error is TimeoutException) return "the gateway did not answer in time. --gateway must name a silo's own address, not a proxy";
+        if (error is TimeoutException) return "the gateway did not respond in time. --gateway must be a silo's own address, not a proxy";
         return _socket is null
             ? error.GetBaseException().Message
-            : $"the silo closed the connection. Check that the worker's certificate is valid and that the cluster id is '{clusterId}'";
+            : $"the silo closed the connection. Check that the worker's certificate is valid and that the cluster ID is '{clusterId}'";
     }
 
     private void ConfigureConnection(IConnectionBuilder connection)
@@ -129,10 +129,10 @@ internal sealed class GatewayConnection : IAsyncDisposable
     private string? FindProblem(X509Certificate2 certificate, SslPolicyErrors errors)
     {
         if (!Certificate.Signed(certificate, ServerAuthentication))
-            return "its certificate is not valid under the CA in --ca. Check that the silo has CAVRA_CLUSTER__ACCEPT_WORKERS=true";
+            return "its certificate is not trusted by the CA in --ca. Check that the silo has CAVRA_CLUSTER__ACCEPT_WORKERS=true";
         return (errors & ~SslPolicyErrors.RemoteCertificateChainErrors) == SslPolicyErrors.None
             ? null
-            : $"its certificate does not name {Address.Host}. Add the name to the certificate, or to CAVRA_AGENT_TLS__NAMES on the silo";
+            : $"its certificate is not valid for {Address.Host}. Add the name to the certificate, or to CAVRA_AGENT_TLS__NAMES on the silo";
     }
 
     /// <summary>Replaces the console lifetime, which would take over SIGTERM from the worker.</summary>

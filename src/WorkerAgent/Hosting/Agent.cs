@@ -141,7 +141,7 @@ public sealed partial class Agent : IAsyncDisposable
         }
         catch (Exception error) when (error is JournalException or UnauthorizedAccessException or IOException)
         {
-            throw new AgentStartException($"{error.Message}. Give the worker a data folder of its own (--data) with room in it.", error);
+            throw new AgentStartException($"{error.Message}. Give the worker its own data directory (--data) with enough free space.", error);
         }
     }
 
@@ -273,13 +273,14 @@ public sealed partial class Agent : IAsyncDisposable
         }
     }
 
-    [LoggerMessage(3311, LogLevel.Information, "sandbox profile {Profile} is proven: {Probes} probes were stopped")]
+    [LoggerMessage(3311, LogLevel.Information, "sandbox profile {Profile} verified: {Probes} probes were blocked")]
     private static partial void LogProven(ILogger logger, string profile, int probes);
 
-    [LoggerMessage(3313, LogLevel.Warning, "whether sandbox profile {Profile} holds is {Problem}; no step of it starts before a probe has ended")]
+    [LoggerMessage(3313, LogLevel.Warning,
+        "the status of sandbox profile {Profile} is {Problem}; steps that use it cannot start until a probe finishes")]
     private static partial void LogOpen(ILogger logger, string profile, string problem);
 
-    [LoggerMessage(3312, LogLevel.Error, "sandbox profile {Profile} does not hold: control {Control}, probe {Probe}: {Problem}")]
+    [LoggerMessage(3312, LogLevel.Error, "sandbox profile {Profile} failed verification: control {Control}, probe {Probe}: {Problem}")]
     private static partial void LogBroken(ILogger logger, string profile, string control, string probe, string problem);
 
     private async Task<bool> DrainAtServer(CancellationToken cancellationToken)

@@ -85,19 +85,19 @@ public sealed record AgentOptions
     {
         var problems = ImmutableArray.CreateBuilder<string>();
         if (Name.Length is 0 or > 128)
-            problems.Add("name: 1 to 128 characters, the CN of the worker's certificate");
+            problems.Add("name: must be 1 to 128 characters and match the CN of the worker's certificate");
         if (MaxConcurrency is < 1 or > 256)
             problems.Add("max-concurrency: 1 to 256");
         if (MaxWaiting is < 0 or > 256)
             problems.Add("max-waiting: 0 to 256");
         if (Environments.IsDefaultOrEmpty)
-            problems.Add("environments: at least one of dev, staging, prod");
+            problems.Add("environments: specify at least one of dev, staging, prod");
         if (OutputLimitBytes is < 1024 or > 16L * 1024 * 1024 * 1024)
-            problems.Add("CAVRA_OUTPUT__LIMIT: 1 KiB to 16 GiB");
+            problems.Add("CAVRA_OUTPUT__LIMIT: must be between 1 KiB and 16 GiB");
         if (StepUserId is < 1 or > int.MaxValue - 1)
-            problems.Add("CAVRA_SANDBOX__UID: a user number that is not root's");
+            problems.Add("CAVRA_SANDBOX__UID: must be a non-root user ID");
         if (Sandbox.Egress.EgressRules.Parse(NetworkAllow) is null)
-            problems.Add("CAVRA_SANDBOX__NETWORK_ALLOW: networks such as 127.0.0.0/8, separated by commas");
+            problems.Add("CAVRA_SANDBOX__NETWORK_ALLOW: must be a comma-separated list of networks such as 127.0.0.0/8");
         if (ProofMaxAge < TimeSpan.FromSeconds(1) || ProofMaxAge > TimeSpan.FromDays(1))
             problems.Add("CAVRA_SANDBOX__PROOF_MAX_AGE: 1s to 24h");
         return problems.DrainToImmutable();

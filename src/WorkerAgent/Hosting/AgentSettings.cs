@@ -86,7 +86,7 @@ public static class AgentSettings
         "dev" => TargetEnvironment.Dev,
         "staging" => TargetEnvironment.Staging,
         "prod" => TargetEnvironment.Prod,
-        _ => throw new AgentStartException($"--environments (CAVRA_WORKER__ENVIRONMENTS): '{text}' is none of dev, staging, prod"),
+        _ => throw new AgentStartException($"--environments (CAVRA_WORKER__ENVIRONMENTS): '{text}' is not valid. Use dev, staging or prod"),
     };
 
     private static HostAccess ReadHostAccess(string text) => text switch
@@ -94,7 +94,7 @@ public static class AgentSettings
         "none" => HostAccess.None,
         "read" => HostAccess.Read,
         "services" => HostAccess.Services,
-        _ => throw new AgentStartException($"--host-access (CAVRA_WORKER__HOST_ACCESS): '{text}' is none of none, read, services"),
+        _ => throw new AgentStartException($"--host-access (CAVRA_WORKER__HOST_ACCESS): '{text}' is not valid. Use none, read or services"),
     };
 
     private static long? ReadNumber(string name, string? text) =>

@@ -44,10 +44,10 @@ internal static class ConnectorReport
     /// <summary>What a worker of this user can do less with a connector than one of root.</summary>
     private static string Limit(string capability) => LibC.EffectiveUser() == 0 ? "" : capability switch
     {
-        HostConnector.ReadCapability => "steps see the processes of their own sandbox only, because the worker is not root",
-        HostConnector.ServicesCapability => "as far as polkit lets this user manage units, because the worker is not root",
+        HostConnector.ReadCapability => "steps can see only the processes in their own sandbox, because the worker is not root",
+        HostConnector.ServicesCapability => "limited to the units that polkit allows this user to manage, because the worker is not root",
         SshConnector.Capability when !File.Exists(ListenHelper.Enter) =>
-            $"not without {ListenHelper.Enter} (util-linux), because the worker is not root",
+            $"requires {ListenHelper.Enter} (util-linux), because the worker is not root",
         _ => "",
     };
 

@@ -50,7 +50,7 @@ internal static class SandboxReport
             Console.WriteLine($"{profile.Name}: {(result.IsOpen ? "unproven" : "broken")} {result.Control}: probe {result.Name}: {result.Broken}");
         var holds = proof.Broken is null;
         if (holds)
-            Console.WriteLine($"{profile.Name}: proven, {proof.Results.Length} probes stopped");
+            Console.WriteLine($"{profile.Name}: proven, {proof.Results.Length} probes blocked");
         return holds && !missing.Any(check => check.Required);
     }
 }

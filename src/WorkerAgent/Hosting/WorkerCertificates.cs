@@ -14,7 +14,8 @@ internal static partial class WorkerCertificates
         foreach (var path in new[] { settings.Certificate, settings.Key, settings.Authority })
             if (!File.Exists(path))
                 throw new AgentStartException(
-                    $"{path} does not exist. Enroll the worker: cavra worker enroll {settings.Agent.Name} --out DIR, then give --cert, --key and --ca."
+                    $"{path} does not exist. Enroll the worker: cavra worker enroll {settings.Agent.Name} --out DIR, then pass --cert, --key and "
+                        + "--ca."
                 );
         try
         {

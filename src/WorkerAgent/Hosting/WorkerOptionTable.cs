@@ -19,53 +19,57 @@ public static class WorkerOptionTable
     /// <summary>All of them, in the order of the docs.</summary>
     public static IReadOnlyList<WorkerOption> All { get; } =
     [
-        new("CAVRA_WORKER__NAME", "--name", "", "the CN of its certificate", "The worker's id."),
-        new("CAVRA_WORKER__API", "--api", "", "an https address", "The agent port; several hosts separated by commas."),
+        new("CAVRA_WORKER__NAME", "--name", "", "the CN of its certificate", "The worker's ID."),
+        new("CAVRA_WORKER__API", "--api", "", "an https URL", "The URL of the server's worker port. Separate multiple servers with commas."),
         new("CAVRA_WORKER__TRANSPORT", "--transport", TransportSettings.WebSocket, "websocket or orleans",
-            "With orleans, the worker is a grain client of the silos. For trusted machines only (docs/guides/workers.md)."),
-        new("CAVRA_WORKER__GATEWAY", "--gateway", "", "HOST:PORT, separated by commas", "The silos' gateway ports, for the transport orleans."),
-        new("CAVRA_WORKER__CERT", "--cert", "workers/NAME/worker.crt", "a path", "PEM of its certificate."),
-        new("CAVRA_WORKER__KEY", "--key", "workers/NAME/worker.key", "a path", "PEM of its key."),
-        new("CAVRA_WORKER__CA", "--ca", "workers/NAME/ca.crt", "a path", "PEM of the agent port's CA; no other is trusted."),
-        new("CAVRA_WORKER__DATA", "--data", "workers/NAME/data", "a path", "Journal and work folders; must survive a restart."),
-        new("CAVRA_WORKER__CAPABILITIES", "--capabilities", "", "names, separated by commas", "What runbooks may ask for."),
+            "How the worker connects. With orleans, it connects directly to the silos; use this on trusted machines only (docs/guides/workers.md)."),
+        new("CAVRA_WORKER__GATEWAY", "--gateway", "", "HOST:PORT, separated by commas", "The silos' gateway addresses, for the orleans transport."),
+        new("CAVRA_WORKER__CERT", "--cert", "workers/NAME/worker.crt", "a path", "The worker's certificate (PEM file)."),
+        new("CAVRA_WORKER__KEY", "--key", "workers/NAME/worker.key", "a path", "The worker's private key (PEM file)."),
+        new("CAVRA_WORKER__CA", "--ca", "workers/NAME/ca.crt", "a path",
+            "The CA certificate of the server's worker port (PEM file). No other CA is trusted."),
+        new("CAVRA_WORKER__DATA", "--data", "workers/NAME/data", "a path",
+            "The directory for the journal and working directories. It must persist across restarts."),
+        new("CAVRA_WORKER__CAPABILITIES", "--capabilities", "", "names, separated by commas",
+            "The capabilities that this worker offers to runbooks."),
         new(
             "CAVRA_WORKER__ENVIRONMENTS",
             "--environments",
             string.Join(',', Absent.Environments.Select(e => e.WireName())),
             "dev, staging, prod, separated by commas",
-            "Whose runs it takes."
+            "The environments whose runs this worker accepts."
         ),
-        new("CAVRA_WORKER__SEGMENT", "--segment", Absent.Segment, "text", "Its network segment."),
-        new("CAVRA_WORKER__MAX_CONCURRENCY", "--max-concurrency", Text(Absent.MaxConcurrency), "a number from 1 to 256", "Runs, and steps, at a time."),
+        new("CAVRA_WORKER__SEGMENT", "--segment", Absent.Segment, "text", "The worker's network segment."),
+        new("CAVRA_WORKER__MAX_CONCURRENCY", "--max-concurrency", Text(Absent.MaxConcurrency), "a number from 1 to 256",
+            "The maximum number of concurrent runs and steps."),
         new(
             "CAVRA_WORKER__MAX_WAITING",
             "--max-waiting",
             Text(Absent.MaxWaiting),
             "a number from 0 to 256",
-            "Runs that wait for a person and keep their place here while others need the worker."
+            "The maximum number of runs that stay assigned to this worker while they wait for a person and other runs need the worker."
         ),
         new(
             "CAVRA_WORKER__HOST_ACCESS",
             "--host-access",
             Absent.HostAccess.WireName(),
             "none, read or services",
-            "What steps with `connector: host` may do to its machine."
+            "The access that steps with `connector: host` have to the worker's machine."
         ),
-        new("CAVRA_WORKER__LOG", "--log", "", "a path", "File of the log. Default: standard output."),
+        new("CAVRA_WORKER__LOG", "--log", "", "a path", "The log file. Default: standard output."),
         new(
             "CAVRA_OUTPUT__LIMIT",
             "",
             Text(Absent.OutputLimitBytes),
             "bytes",
-            "How much output of a step is kept: of more, its beginning and its end, with a mark between."
+            "The maximum output stored per step. Longer output keeps its beginning and end, with a truncation marker between them."
         ),
         new(
             "CAVRA_SANDBOX__PROOF_MAX_AGE",
             "",
             DurationText.Format(Absent.ProofMaxAge),
             "a duration from 1s to 24h",
-            "Oldest sandbox proof with which a production step starts."
+            "The maximum age of the last sandbox verification when a production step starts."
         ),
     ];
 

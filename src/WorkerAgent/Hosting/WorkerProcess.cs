@@ -101,7 +101,7 @@ internal static partial class WorkerProcess
         catch (AgentServerException error)
         {
             LogRefused(log, error.Code, error.Message);
-            await Console.Error.WriteLineAsync($"worker: the orchestrator refuses {settings.Agent.Name} ({error.Code}): {error.Message}");
+            await Console.Error.WriteLineAsync($"worker: the server rejected {settings.Agent.Name} ({error.Code}): {error.Message}");
             return Refused;
         }
 
@@ -114,15 +114,15 @@ internal static partial class WorkerProcess
     [LoggerMessage(3301, LogLevel.Information, "worker {WorkerId} started, pid {Pid}; sandbox profiles: {Profiles}; no-op executor: {Noop}")]
     private static partial void LogStarted(ILogger logger, string workerId, int pid, string profiles, bool noop);
 
-    [LoggerMessage(3302, LogLevel.Information, "worker {WorkerId} drains")]
+    [LoggerMessage(3302, LogLevel.Information, "worker {WorkerId} is draining")]
     private static partial void LogDraining(ILogger logger, string workerId);
 
     [LoggerMessage(3303, LogLevel.Information, "worker {WorkerId} stopped")]
     private static partial void LogStopped(ILogger logger, string workerId);
 
-    [LoggerMessage(3304, LogLevel.Error, "the orchestrator refuses this worker ({Code}): {Problem}")]
+    [LoggerMessage(3304, LogLevel.Error, "the server rejected this worker ({Code}): {Problem}")]
     private static partial void LogRefused(ILogger logger, string code, string problem);
 
-    [LoggerMessage(3305, LogLevel.Warning, "a frame was not understood: {Problem}")]
+    [LoggerMessage(3305, LogLevel.Warning, "could not parse a frame: {Problem}")]
     private static partial void LogBadFrame(ILogger logger, string problem);
 }

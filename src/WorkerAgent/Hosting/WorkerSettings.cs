@@ -56,27 +56,28 @@ internal sealed record WorkerSettings
         Usage: worker --name NAME --api https://HOST:PORT [options]
                worker --name NAME --transport orleans --gateway HOST:PORT [options]
 
-          --name NAME             the worker's id: the CN of its certificate
-          --api URL[,URL...]      the orchestrator's agent port; several where several hosts serve it
-          --transport NAME        websocket (default), or orleans: connect to the silos as a grain client; for trusted machines only
-          --gateway HOST:PORT,... with --transport orleans: the gateway ports of the silos (cluster id: CAVRA_CLUSTER__ID)
-          --cert, --key, --ca     PEM files: own certificate, its key, the CA of the agent port (default: workers/NAME in the data directory)
-          --data DIR              the worker's own folder for journal and work folders (default: workers/NAME/data in the data directory)
-          --capabilities A,B      what it offers
+          --name NAME             worker ID; must match the CN of its certificate
+          --api URL[,URL...]      URL of the server's worker port; separate multiple servers with commas
+          --transport NAME        websocket (default), or orleans to connect directly to the silos (trusted machines only)
+          --gateway HOST:PORT,... silo gateway addresses for --transport orleans (cluster ID: CAVRA_CLUSTER__ID)
+          --cert, --key, --ca     PEM files: worker certificate, private key and server CA (default: workers/NAME in the data directory)
+          --data DIR              directory for the journal and working files (default: workers/NAME/data in the data directory)
+          --capabilities A,B      capabilities that the worker offers
           --environments A,B      dev, staging, prod (default: {{{Default("--environments")}}})
-          --segment NAME          its network segment (default: {{{Default("--segment")}}})
-          --max-concurrency N     sessions at once, 1..256 (default: {{{Default("--max-concurrency")}}})
-          --host-access WHAT      what steps may do with this machine: none, read (disks, processes, logs), services (restart units too) (default: {{{Default("--host-access")}}})
-          --config FILE           settings as JSON, e.g. {"Worker": {"Segment": "vpc-a"}, "Output": {"Limit": 1048576}}
-          --log FILE              JSON log lines (default: standard output)
-          --bench-noop-executor   run nothing; for the bench of a development installation on this machine
-          --check [options]       say what a worker with these options offers to steps, and how it comes to offer the rest; needs no orchestrator
-          --check-sandbox [DIR]   say which profiles this machine can provide, and prove each by trying to get out; needs no orchestrator
+          --segment NAME          network segment (default: {{{Default("--segment")}}})
+          --max-concurrency N     maximum concurrent runs, 1 to 256 (default: {{{Default("--max-concurrency")}}})
+          --host-access LEVEL     step access to this machine: none, read (disks, processes, logs),
+                                  or services (also restart units) (default: {{{Default("--host-access")}}})
+          --config FILE           JSON settings file, e.g. {"Worker": {"Segment": "vpc-a"}, "Output": {"Limit": 1048576}}
+          --log FILE              JSON log file (default: standard output)
+          --bench-noop-executor   skip step execution, to benchmark a local development instance
+          --check [options]       show which features steps can use with these options and how to enable the rest (no server required)
+          --check-sandbox [DIR]   list the sandbox profiles that this machine supports and test their isolation (no server required)
           --apparmor-profile      print the AppArmor profiles for apparmor_parser
 
         Every setting is also an environment variable: CAVRA_WORKER__SEGMENT, CAVRA_OUTPUT__LIMIT, CAVRA_SANDBOX__MAC, CAVRA_SANDBOX__UID,
         CAVRA_SANDBOX__NETWORK_ALLOW, CAVRA_SANDBOX__PROOF_MAX_AGE, CAVRA_POLICY__DATA, CAVRA_REDACTION__PATTERNS, CAVRA_WORKERS__PING, CAVRA_LOG_LEVEL.
-        A Vault for credentials: CAVRA_VAULT__ADDRESS, __ROLE_ID, __SECRET_ID_FILE, __CLUSTER and others (docs/guides/credentials.md).
+        Vault settings: CAVRA_VAULT__ADDRESS, __ROLE_ID, __SECRET_ID_FILE, __CLUSTER and others (docs/guides/credentials.md).
         Log sinks and levels per category: the Serilog section, reloaded on SIGHUP (docs/guides/logging.md).
         """;
 
@@ -91,13 +92,14 @@ internal sealed record WorkerSettings
         if (config is not null)
             builder.AddJsonFile(Path.GetFullPath(config, currentFolder), optional: false);
         var settings = builder.AddEnvironmentVariables("CAVRA_").AddInMemoryCollection(values!).Build();
-        var name = settings["Worker:Name"] ?? throw new AgentStartException("--name is missing: the worker's id, the CN of its certificate");
+        var name = settings["Worker:Name"] ?? throw new AgentStartException(
+            "--name is missing. Specify the worker's ID, which is the CN of its certificate");
         var gateways = TransportSettings.ReadGateways(settings);
         var api = gateways.IsEmpty ? ReadApi(settings["Worker:Api"]) : [];
         if (noop && !gateways.All(gateway => IPAddress.TryParse(gateway.Host, out var address) && IPAddress.IsLoopback(address)))
-            throw new AgentStartException("--bench-noop-executor is for a development installation on this machine; --gateway is not on loopback");
+            throw new AgentStartException("--bench-noop-executor requires a local development instance, but --gateway is not on loopback");
         if (noop && !api.All(IsLoopback))
-            throw new AgentStartException("--bench-noop-executor is for a development installation on this machine; --api is not a loopback address");
+            throw new AgentStartException("--bench-noop-executor requires a local development instance, but --api is not a loopback address");
         var own = DataDirectory.From(settings["Data"], currentFolder).Worker(name);
         var key = At(settings["Worker:Key"] ?? Path.Combine(own, "worker.key"), currentFolder);
         var agent = AgentSettings.Read(settings, name, currentFolder) with { NoopExecutor = noop };
@@ -148,7 +150,8 @@ internal sealed record WorkerSettings
         && all.All(one => Uri.TryCreate(one, UriKind.Absolute, out var api) && api.Scheme == Uri.UriSchemeHttps)
             ? [.. all.Select(one => new Uri(one))]
             : throw new AgentStartException(
-                "--api is missing or no https address: the orchestrator's agent port, e.g. https://127.0.0.1:8443; several separated by commas"
+                "--api is missing or is not an https URL. Specify the server's worker port, such as https://127.0.0.1:8443. Separate multiple URLs "
+                    + "with commas"
             );
 
     private static bool IsLoopback(Uri api) => api.IsLoopback || (IPAddress.TryParse(api.Host, out var address) && IPAddress.IsLoopback(address));

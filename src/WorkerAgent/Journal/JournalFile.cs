@@ -61,7 +61,7 @@ internal sealed class JournalFile : IDisposable
             return $"the journal has reached its limit of {_maximumBytes} bytes";
         var error = LibC.Allocate((int)_handle.DangerousGetHandle(), _allocated, target - _allocated);
         if (error != 0)
-            return $"no room for the journal: {Marshal.GetPInvokeErrorMessage(error)}";
+            return $"not enough disk space for the journal: {Marshal.GetPInvokeErrorMessage(error)}";
         _allocated = target;
         return null;
     }

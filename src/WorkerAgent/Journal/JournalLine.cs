@@ -53,7 +53,7 @@ internal static class JournalLine
         var batch = long.Parse(line.Slice(BatchAt, BatchDigits), NumberStyles.HexNumber, CultureInfo.InvariantCulture);
         var record = Record(line[JsonAt..]);
         return record is null
-            ? throw new JournalException($"a journal line holds no record: {Encoding.UTF8.GetString(line[..JsonAt])}")
+            ? throw new JournalException($"a journal line does not contain a record: {Encoding.UTF8.GetString(line[..JsonAt])}")
             : (record, batch);
     }
 
@@ -65,7 +65,7 @@ internal static class JournalLine
         }
         catch (Exception error) when (error is JsonException or NotSupportedException)
         {
-            throw new JournalException($"a journal line is of a kind that this version does not know: {error.Message}", error);
+            throw new JournalException($"a journal line has a record type that this version does not support: {error.Message}", error);
         }
     }
 

@@ -36,7 +36,8 @@ internal static class JournalReader
             // A batch is written only when the one before it is durable.
             if (JournalLine.Decode(rest[..length]) is { } line && line.BatchStart > damagedAt)
                 throw new JournalException(
-                    $"line {number} of the journal is damaged; move the file away to start without it (what it says about started steps is lost then)"
+                    $"line {number} of the journal is damaged. To start without the journal, move the file away (its record of started steps will be "
+                        + "lost)"
                 );
             rest = rest[(length + 1)..];
         }

@@ -15,7 +15,7 @@ internal static class AppArmor
     private const string Enabled = "/sys/module/apparmor/parameters/enabled";
     private const string Loaded = "/sys/kernel/security/apparmor/profiles";
     private const string Restriction = "/proc/sys/kernel/apparmor_restrict_unprivileged_userns";
-    private const string LoadIt = "as root, worker --apparmor-profile | apparmor_parser -r";
+    private const string LoadIt = "as root, run worker --apparmor-profile | apparmor_parser -r";
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
     private static readonly string[] LabelFiles = ["/proc/thread-self/attr/apparmor/exec", "/proc/thread-self/attr/exec"];
 
@@ -38,7 +38,7 @@ internal static class AppArmor
     /// <returns>Nothing where that is not so.</returns>
     internal static string NamespaceAdvice(string restriction = Restriction) =>
         File.Exists(restriction) && File.ReadAllText(restriction).Trim() != "0"
-            ? $"; this kernel gives user namespaces only to programs that have an AppArmor profile: {LoadIt}"
+            ? $"; this kernel allows user namespaces only for programs that have an AppArmor profile: {LoadIt}"
             : "";
 
     /// <summary>
@@ -87,12 +87,12 @@ internal static class AppArmor
     internal static (bool Ok, string Detail) Prepare()
     {
         if (!IsActive)
-            return (false, "the kernel has no AppArmor");
+            return (false, "the kernel does not support AppArmor");
         var isLoaded = LibC.EffectiveUser() == 0 && Parser is { } parser
             && (Load(parser, Text(withNamespaces: true)) || Load(parser, Text(withNamespaces: false)));
         return isLoaded || IsLoaded()
             ? (true, $"AppArmor, profile {StepProfile}")
-            : (false, $"AppArmor is on but the profile {StepProfile} is not loaded: {LoadIt}");
+            : (false, $"AppArmor is enabled but the profile {StepProfile} is not loaded: {LoadIt}");
     }
 
     /// <summary>What the program that is started on this trip is confined by. To be called by the thread that makes it.</summary>

@@ -15,10 +15,11 @@ internal static class BubblewrapVersion
         var said = await Ask(program);
         var number = said.StartsWith("bubblewrap ", StringComparison.Ordinal) ? said["bubblewrap ".Length..].Trim() : "";
         if (!Version.TryParse(number, out var version))
-            return $"{program} is not bubblewrap: it does not say its version ({program} --version)";
+            return $"{program} is not bubblewrap: it did not report a version ({program} --version)";
         return version >= Oldest
             ? null
-            : $"{program} is bubblewrap {number}, and {Oldest} or newer is needed: Debian 12 and Ubuntu 24.04 have it, older releases do not";
+            : $"{program} is bubblewrap {number}, but {Oldest} or newer is required. Debian 12, Ubuntu 24.04 and later releases include a supported "
+                + "version";
     }
 
     private static async Task<string> Ask(string program)

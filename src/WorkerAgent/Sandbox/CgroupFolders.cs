@@ -15,7 +15,7 @@ internal static class CgroupFolders
         lock (Gate)
         {
             if (_isEnding)
-                throw new IOException("this process ends");
+                throw new IOException("the worker is shutting down");
             Directory.CreateDirectory(folder);
             Made.Add(folder);
         }

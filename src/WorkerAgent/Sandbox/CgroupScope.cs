@@ -48,7 +48,7 @@ internal sealed class CgroupScope
     {
         foreach (var folder in _folders)
             if (!File.ReadLines($"{folder}/cgroup.procs").Contains(Text(pid), StringComparer.Ordinal))
-                return $"it is not in {folder}";
+                return $"the process is not in {folder}";
         var processes = Read("pids.max");
         var memory = Read(_isUnified ? "memory.max" : "memory.limit_in_bytes");
         if (processes != Text(limits.Processes))

@@ -42,7 +42,7 @@ internal sealed class CgroupTree
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            return (null, $"control groups are not writable here ({error.Message}); start the worker where it may make some (systemd: Delegate=yes)");
+            return (null, $"control groups are not writable ({error.Message}). Allow the worker to create them (systemd: Delegate=yes)");
         }
     }
 

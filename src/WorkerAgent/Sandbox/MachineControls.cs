@@ -78,8 +78,8 @@ internal sealed record MachineControls(ImmutableDictionary<string, (bool Ok, str
             await process.Output.DisposeAsync();
             var exit = await process.Completion;
             return exit.ExitCode == 0
-                ? (true, $"{launcher.Description}, trial took {watch.ElapsedMilliseconds} ms")
-                : (false, $"the trial sandbox did not start: {said.Trim()}{AppArmor.NamespaceAdvice()}");
+                ? (true, $"{launcher.Description}, test took {watch.ElapsedMilliseconds} ms")
+                : (false, $"the test sandbox did not start: {said.Trim()}{AppArmor.NamespaceAdvice()}");
         }
         catch (SandboxException error)
         {
@@ -91,14 +91,14 @@ internal sealed record MachineControls(ImmutableDictionary<string, (bool Ok, str
     {
         if (user is null)
             return LibC.EffectiveUser() == 0
-                ? (false, "the worker is root and no user is given to its steps")
+                ? (false, "the worker is running as root and no user is configured for its steps")
                 : (true, "steps run as the worker's own user, which is not root");
         return StepUser.IsTaken(user.Id)
             ? (
                 false,
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"user {user.Id} is an account of this machine; give another number with CAVRA_SANDBOX__UID"
+                    $"user {user.Id} is an existing account on this machine. Set CAVRA_SANDBOX__UID to an unused ID"
                 )
             )
             : (true, string.Create(CultureInfo.InvariantCulture, $"steps run as user {user.Id}"));
@@ -108,13 +108,13 @@ internal sealed record MachineControls(ImmutableDictionary<string, (bool Ok, str
     {
         const string actions = "/proc/sys/kernel/seccomp/actions_avail";
         if (!SeccompFilter.IsSupported)
-            return (false, "the filter is known for x86-64 and arm64 only");
+            return (false, "the seccomp filter supports only x86-64 and arm64");
         return File.Exists(actions) && File.ReadAllText(actions).Contains("kill_process", StringComparison.Ordinal)
             ? (true, "kernel filter")
-            : (false, "the kernel has no seccomp filters");
+            : (false, "the kernel does not support seccomp filters");
     }
 
     private static (bool Ok, string Detail) LookAtMac((bool Ok, string Detail) mac, bool assumed) => mac.Ok || !assumed
-        ? (mac.Ok, mac.Ok ? mac.Detail : mac.Detail + " (CAVRA_SANDBOX__MAC=available accepts that)")
+        ? (mac.Ok, mac.Ok ? mac.Detail : mac.Detail + " (to allow this, set CAVRA_SANDBOX__MAC=available)")
         : (true, mac.Detail + "; accepted because CAVRA_SANDBOX__MAC=available");
 }

@@ -58,7 +58,7 @@ internal sealed class OwnerMaps(string bubblewrap, StepUser user, string label)
         using (write)
         {
             var pid = await Spawner.Shared.Start(bubblewrap, argv, [], [nothing, nothing, nothing, write, gate], user);
-            monitor = ProcessWatch.TryOpen(pid) ?? throw new SandboxException("files", "bwrap ended at once");
+            monitor = ProcessWatch.TryOpen(pid) ?? throw new SandboxException("files", "bwrap exited immediately");
         }
 
         using var status = new SandboxStatusReader(read);
@@ -66,7 +66,7 @@ internal sealed class OwnerMaps(string bubblewrap, StepUser user, string label)
         {
             using var limit = new CancellationTokenSource(Limit);
             var child = await status.ReadChild(limit.Token)
-                ?? throw new SandboxException("files", "bwrap made no user namespace for an owner of files");
+                ?? throw new SandboxException("files", "bwrap did not create a user namespace for a file owner");
             // bwrap says the number before the map is written, and without it the namespace is good for nothing.
             while (!IsMapped(child))
             {

@@ -55,7 +55,7 @@ internal sealed class SandboxFiles
         {
             var seen = FileFacts.Of($"/proc/{child}/root{bind.Target}");
             if ((seen.Device, seen.Node) != (facts.Device, facts.Node))
-                throw new SandboxException("files", $"{bind.Target} was replaced while the sandbox was made");
+                throw new SandboxException("files", $"{bind.Target} was replaced while the sandbox was being created");
         }
     }
 
@@ -78,7 +78,7 @@ internal sealed class SandboxFiles
         using var opened = FileFacts.Open(path, noLinks);
         var facts = FileFacts.Of(opened);
         if (!facts.IsFolder && !facts.IsPlainFile)
-            throw new SandboxException("files", $"{path} is neither a folder nor a file");
+            throw new SandboxException("files", $"{path} is neither a directory nor a file");
         if (_stage is null || user is null)
             return (new FileBind(path, target, isWritable), facts);
         var owner = asOwner && facts.User != user.Id ? await owners.Of(facts.User, facts.Group) : null;

@@ -43,7 +43,7 @@ internal static class SandboxGate
             await Task.Run(() => End(held.Monitor), CancellationToken.None);
             status.Dispose();
             if (error is OperationCanceledException)
-                throw new SandboxException("start", $"bubblewrap did not begin within {MakeLimit.TotalSeconds:0} s") { IsLate = true };
+                throw new SandboxException("start", $"bubblewrap did not start within {MakeLimit.TotalSeconds:0} s") { IsLate = true };
             throw;
         }
 
@@ -81,7 +81,7 @@ internal static class SandboxGate
         if (!await Stands(child))
             throw new SandboxException(SandboxControls.Namespaces, await LastWords(process));
         if (held.User is { } user && child.EffectiveUser() != user.Id)
-            throw new SandboxException(SandboxControls.UidMapping, "the sandbox does not run as the step's user");
+            throw new SandboxException(SandboxControls.UidMapping, "the sandbox is not running as the step's user");
         held.Files.Verify(child.Pid);
         try
         {
@@ -109,7 +109,7 @@ internal static class SandboxGate
                 return false;
             if (Environment.TickCount64 - since > MakeLimit.TotalMilliseconds)
             {
-                var late = $"the sandbox was not made within {MakeLimit.TotalSeconds:0} s";
+                var late = $"the sandbox was not created within {MakeLimit.TotalSeconds:0} s";
                 throw new SandboxException(SandboxControls.Namespaces, late) { IsLate = true };
             }
 

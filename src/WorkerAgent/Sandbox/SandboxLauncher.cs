@@ -113,7 +113,7 @@ internal sealed class SandboxLauncher : ISandboxLauncher
             files = await SandboxFiles.Lay(request, user, OwnersFor(user));
             pipes = new SandboxPipes(request.HasInput);
             var monitor = ProcessWatch.TryOpen(await Spawn(request, user, pipes, files))
-                ?? throw new InvalidOperationException("an unreaped child has a descriptor");
+                ?? throw new InvalidOperationException("cannot open a descriptor for the child process");
             pipes.CloseChildEnds();
             return await SandboxGate.Hold(new SandboxGate.Held(request, monitor, pipes, scope, files, user), cancellationToken);
         }

@@ -106,24 +106,24 @@ internal sealed record SandboxRequest
     internal string? Problem()
     {
         if (Argv.IsDefaultOrEmpty || Argv[0].Length == 0)
-            return "there is no command";
+            return "the command is missing";
         if (Cwd.Length == 0 || Cwd[0] != '/')
-            return "the working folder is not an absolute path";
+            return "the working directory is not an absolute path";
         if (Argv.Concat(Writable).Concat(Environment.Values).Append(Cwd).Append(Label).Any(text => text.Contains('\0', StringComparison.Ordinal)))
-            return "a NUL in the command or its surroundings";
+            return "the command or its environment contains a NUL byte";
         if (
             Environment
                 .Keys.Concat(SecretEnvironment.Select(variable => variable.Name))
                 .Any(name => name.Length == 0 || char.IsAsciiDigit(name[0]) || name.AsSpan().ContainsAnyExcept(NameCharacters))
         )
-            return "a variable's name is not one";
+            return "a variable name is invalid";
         if (SecretEnvironment.Any(variable => variable.Value.Span.Contains((byte)0)))
-            return "a NUL in a secret variable";
+            return "a secret variable contains a NUL byte";
         if (Files.Any(file => file.Name.Length is 0 or > 255 || file.Name[0] == '.' || file.Name.AsSpan().ContainsAnyExcept(IdCharacters)))
-            return "a connector's file has no file name";
+            return "a connector file has an invalid name";
         if (Credentials.Any(file => file.Id.Length is 0 or > 255 || file.Id[0] == '.' || file.Id.AsSpan().ContainsAnyExcept(IdCharacters)))
-            return "a credential's id is no file name";
-        return Network.IsEmpty || Profile.AllowsNetwork ? null : $"profile {Profile.Name} gives no step the network";
+            return "a credential ID is not a valid file name";
+        return Network.IsEmpty || Profile.AllowsNetwork ? null : $"profile {Profile.Name} does not allow network access";
     }
 }
 

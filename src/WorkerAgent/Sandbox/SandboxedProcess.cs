@@ -76,7 +76,7 @@ internal sealed class SandboxedProcess : ICommandProcess
 
     /// <summary>Null when the sandbox is in its control group with these limits, else what is wrong.</summary>
     internal string? GroupProblem(SandboxLimits limits) =>
-        _scope is null || HostPid is not { } pid ? "it is in no control group" : _scope.Problem(pid, limits);
+        _scope is null || HostPid is not { } pid ? "the process is not in a control group" : _scope.Problem(pid, limits);
 
     /// <summary>
     /// Opens the gate: the command may run now. A tree that was killed meanwhile has none any more, and its <see cref="Completion"/> says so.

@@ -43,15 +43,15 @@ internal sealed class WritablePaths(IReadOnlyList<string> privateFolders)
         if (path.Length is 0 or > 4096 || path[0] != '/' || path.Contains('\0', StringComparison.Ordinal))
             return $"'{path}' is not an absolute path";
         if (path != "/" && path.Split('/').Skip(1).Any(part => part is "" or "." or ".."))
-            return $"'{path}' is not in its plain form ('.', '..', '//' or a slash at its end)";
+            return $"'{path}' is not a normalized path (it contains '.', '..', '//' or a trailing slash)";
         if (path is "/" or "/work" || NotWhole.Contains(path, StringComparer.Ordinal) || Forbidden.Any(folder => IsWithin(path, folder)))
-            return $"'{path}' is a system folder";
+            return $"'{path}' is a system directory";
         if (SocketFolders.Any(folder => IsWithin(folder, path)))
-            return $"'{path}' holds sockets of other programs; a folder of its own in it may be bound";
+            return $"'{path}' contains other programs' sockets. Use a dedicated subdirectory instead";
         if (path.Split('/').Intersect(KeyFolders, StringComparer.Ordinal).Any() || KeyFolders.Any(name => Directory.Exists($"{path}/{name}")))
-            return $"'{path}' holds someone's keys";
+            return $"'{path}' contains private keys";
         if (privateFolders.Any(folder => IsWithin(path, folder) || IsWithin(folder, path)))
-            return $"'{path}' holds the worker's own data";
+            return $"'{path}' contains the worker's own data";
         return MissingOrLinked(path);
     }
 
@@ -66,7 +66,7 @@ internal sealed class WritablePaths(IReadOnlyList<string> privateFolders)
             if (!info.Exists)
                 return $"'{prefix}' does not exist on this worker";
             if (end < 0)
-                return Directory.Exists(prefix) || FileFacts.Of(prefix).IsPlainFile ? null : $"'{prefix}' is neither a folder nor a file";
+                return Directory.Exists(prefix) || FileFacts.Of(prefix).IsPlainFile ? null : $"'{prefix}' is neither a directory nor a file";
         }
     }
 

@@ -96,10 +96,10 @@ public static class LeaseAnswer
             "local" => CredentialSource.Local,
             "vault_kv" => CredentialSource.VaultKv,
             "vault_database" => CredentialSource.VaultDatabase,
-            _ => throw new JsonException("a lease of an unknown source"),
+            _ => throw new JsonException("a lease has an unknown source"),
         };
         return id is null || credential is null
-            ? throw new JsonException("a lease without its ids")
+            ? throw new JsonException("a lease is missing its IDs")
             : new GrantedLease(id, credential, ttl, from, value) { VaultMount = mount, VaultPath = path, VaultField = field };
     }
 
@@ -111,7 +111,7 @@ public static class LeaseAnswer
         if (Base64.DecodeFromUtf8(text.GetSpan(), value.GetSpan(), out _, out var written) != OperationStatus.Done)
         {
             value.Wipe();
-            throw new JsonException("a value that is not base64");
+            throw new JsonException("a value is not valid base64");
         }
 
         value.Shorten(written);

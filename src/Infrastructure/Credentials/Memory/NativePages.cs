@@ -36,7 +36,8 @@ internal static unsafe partial class NativePages
 
     private static SecretMemoryException Failed(string call) =>
         new(
-            $"memory for a secret cannot be locked ({call}: {new Win32Exception(Marshal.GetLastPInvokeError()).Message}). Raise the limit of locked memory: ulimit -l, LimitMEMLOCK= of the unit."
+            $"cannot lock memory for a secret ({call}: {new Win32Exception(Marshal.GetLastPInvokeError()).Message}). Raise the locked memory limit "
+                + "with ulimit -l, or LimitMEMLOCK= in the systemd unit."
         );
 
     [LibraryImport(Library, EntryPoint = "mmap", SetLastError = true)]

@@ -27,7 +27,7 @@ public sealed class SecretWriter : IBufferWriter<byte>, IDisposable
     public Memory<byte> GetMemory(int sizeHint = 0)
     {
         if (_buffer.Length - _written < Math.Max(sizeHint, 1))
-            throw new InvalidOperationException("a message with a secret is larger than its buffer");
+            throw new InvalidOperationException("a message that contains a secret exceeds its buffer");
         return _buffer.Memory[_written..];
     }
 

@@ -39,7 +39,8 @@ internal static unsafe partial class FileOwner
             return $"{path} belongs to user {owner} and this process runs as {EffectiveUser()}: chown it, or run as its owner";
         return (mode & OthersMask) == 0
             ? null
-            : $"{path} may be read by others (mode {Convert.ToString(mode & 0xFFF, 8)}): chmod 600 {path}, and make a new one if it was open to people who should not have it";
+            : $"{path} is accessible to other users (mode {Convert.ToString(mode & 0xFFF, 8)}). Run chmod 600 {path}, and replace the file if it may "
+                + "have been exposed";
     }
 
     [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]

@@ -61,16 +61,19 @@ public sealed class FormerValues(string folder, string keyFile)
     private AesGcm OpenKey()
     {
         if (!File.Exists(keyFile))
-            throw new SealedValueException("sealed_value_missing", $"sealed credentials lie in {folder} and their key {keyFile} is missing");
+            throw new SealedValueException("sealed_value_missing",
+                $"{folder} contains encrypted credentials, but their key file {keyFile} is missing");
         if (FileOwner.Problem(keyFile) is { } problem)
-            throw new SealedValueException("installation_key_unsafe", $"the key of the sealed credentials is not safe: {problem}");
+            throw new SealedValueException("installation_key_unsafe", $"the credential encryption key is not safe: {problem}");
         using var key = SecretBuffer.Create(KeyBytes);
         using var file = File.OpenHandle(keyFile);
         return RandomAccess.Read(file, key.GetSpan(), 0) == KeyBytes
             ? new AesGcm(key.GetSpan(), TagBytes)
-            : throw new SealedValueException("installation_key_unsafe", $"the key of the sealed credentials, {keyFile}, is damaged: it must have {KeyBytes} bytes");
+            : throw new SealedValueException("installation_key_unsafe",
+                $"the credential encryption key {keyFile} is damaged: it must be {KeyBytes} bytes long");
     }
 
     private static SealedValueException Damaged(string id, Exception? cause) =>
-        new("sealed_value_damaged", $"the sealed file of the credential {id} was changed or belongs elsewhere: put the value again", cause);
+        new("sealed_value_damaged",
+            $"the encrypted file for credential {id} was modified or belongs to another credential. Set the value again", cause);
 }

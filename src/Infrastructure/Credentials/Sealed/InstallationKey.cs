@@ -58,12 +58,13 @@ public sealed class InstallationKey : IDisposable
     /// <exception cref="SealedValueException">It cannot be written, or is the operator's to make.</exception>
     public bool Create() =>
         _isGiven
-            ? throw new SealedValueException("installation_key_missing", $"there is no key file {FilePath}. {HowToMake}")
+            ? throw new SealedValueException("installation_key_missing", $"the key file {FilePath} does not exist. {HowToMake}")
             : InstallationKeyFile.Create(FilePath);
 
     /// <summary>How an operator makes the file.</summary>
     public string HowToMake =>
-        $"Make it once, `(umask 077; openssl rand -base64 32 > {FilePath})`, copy it to each host of the installation and name it there in CAVRA_SECRETS__KEY_FILE.";
+        $"Create it once with `(umask 077; openssl rand -base64 32 > {FilePath})`, copy it to every Cavra server, and set CAVRA_SECRETS__KEY_FILE to "
+            + "its path.";
 
     /// <summary>Seals a value (AES-256-GCM).</summary>
     /// <exception cref="SealedValueException">The key is unknown here.</exception>
@@ -102,13 +103,15 @@ public sealed class InstallationKey : IDisposable
     /// <summary>Says that this host lacks a key that the installation has.</summary>
     public SealedValueException Unknown(string keyId)
     {
-        const string Sealed = "under which the database's secrets are sealed";
-        const string Lost = "If no copy is left anywhere, CAVRA_SECRETS__LOST_KEY gives up what it sealed.";
+        const string Sealed = "which encrypts the secrets in the database";
+        const string Lost = "If every copy is lost, set CAVRA_SECRETS__LOST_KEY to discard the secrets that the key encrypted.";
         return Exists
             ? new("installation_key_wrong",
-                $"{FilePath} does not have the key {keyId}, {Sealed} (it has {string.Join(", ", _keys)}). Copy the file of a host that works, or put it back from its backup. {Lost}")
+                $"{FilePath} does not have the key {keyId}, {Sealed} (it has {string.Join(", ", _keys)}). Copy the file from a working server, or "
+                    + $"restore it from a backup. {Lost}")
             : new("installation_key_missing",
-                $"this host has no file with the key {keyId}, {Sealed}. Copy that of another host, or of a backup, to {FilePath} (mode 0600), or name its place in CAVRA_SECRETS__KEY_FILE. {Lost}");
+                $"this server has no file with the key {keyId}, {Sealed}. Copy the key file from another server or a backup to {FilePath} (mode "
+                    + $"0600), or set CAVRA_SECRETS__KEY_FILE to its path. {Lost}");
     }
 
     /// <inheritdoc/>
@@ -128,5 +131,6 @@ public sealed class InstallationKey : IDisposable
     }
 
     private static SealedValueException Damaged(SealedRow row, Exception? cause) =>
-        new("sealed_value_damaged", $"the sealed value of the {row.Name.Kind} {row.Name.Id} was changed or belongs elsewhere: put it again", cause);
+        new("sealed_value_damaged",
+            $"the encrypted value of {row.Name.Kind} {row.Name.Id} was modified or belongs to another record. Set the value again", cause);
 }

@@ -60,7 +60,7 @@ internal static class InstallationKeyFile
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw Unsafe($"cannot be stored: {e.Message}", e);
+            throw Unsafe($"cannot be saved: {e.Message}", e);
         }
     }
 
@@ -82,5 +82,5 @@ internal static class InstallationKeyFile
     }
 
     private static SealedValueException Unsafe(string problem, Exception? cause = null) =>
-        new("installation_key_unsafe", $"the installation's key {problem}", cause);
+        new("installation_key_unsafe", $"the encryption key {problem}", cause);
 }

@@ -43,7 +43,7 @@ public static class SealedCopy
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or FormatException or ArgumentNullException)
         {
-            throw new SealedValueException("sealed_value_damaged", $"{path} is damaged; the host writes it anew when it starts", e);
+            throw new SealedValueException("sealed_value_damaged", $"{path} is damaged. The server recreates it at startup", e);
         }
     }
 }

@@ -59,7 +59,8 @@ public sealed class SealedValues(ISealedRows rows, InstallationKey key, bool isA
     public async Task<SecretBuffer> Open(SealedName name, CancellationToken cancellationToken) =>
         key.Open(
             await rows.Find(name, cancellationToken)
-                ?? throw new SealedValueException("sealed_value_missing", $"the value of the {name.Kind} {name.Id} is not in the database: put it again"));
+                ?? throw new SealedValueException("sealed_value_missing",
+                    $"the value of {name.Kind} {name.Id} is not in the database. Set the value again"));
 
     /// <summary>Opens a value into locked memory; the caller wipes it.</summary>
     /// <exception cref="SealedValueException">It was changed, or is sealed under a key that this host does not have.</exception>
@@ -117,13 +118,14 @@ public sealed class SealedValues(ISealedRows rows, InstallationKey key, bool isA
         if (!key.Exists)
         {
             if (!isAlone && !mayMakeKey)
-                throw new SealedValueException("installation_key_missing", $"the hosts of this cluster have no key in common yet. {key.HowToMake}");
+                throw new SealedValueException("installation_key_missing",
+                    $"the servers in this cluster do not share an encryption key yet. {key.HowToMake}");
             isMade = key.Create();
         }
 
         key.Read();
         await rows.UseKey(null, key.Newest);
-        var used = await rows.SealingKey(CancellationToken.None) ?? throw new CryptographicException("the database did not take the key's id");
+        var used = await rows.SealingKey(CancellationToken.None) ?? throw new CryptographicException("could not save the key ID to the database");
         if (key.Has(used)) return used;
         // Another host with another file was first. This one must not find its own at the next start.
         if (isMade) File.Delete(key.FilePath);

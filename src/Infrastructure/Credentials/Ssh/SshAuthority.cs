@@ -44,7 +44,7 @@ public sealed class SshAuthority : IDisposable
     /// <summary>Writes the key, to be sealed.</summary>
     /// <returns>The number of bytes.</returns>
     public int Export(Span<byte> target) =>
-        _key.TryExportPkcs8PrivateKey(target, out var written) ? written : throw new CryptographicException("the SSH CA's key does not fit");
+        _key.TryExportPkcs8PrivateKey(target, out var written) ? written : throw new CryptographicException("the SSH CA key is invalid");
 
     /// <summary>Signs a certificate.</summary>
     /// <param name="certificate">What it allows.</param>
@@ -52,7 +52,7 @@ public sealed class SshAuthority : IDisposable
     /// <returns>The line that the OpenSSH client reads.</returns>
     public string Sign(SshCertificate certificate, string publicKey)
     {
-        var point = SshBytes.PointOf(publicKey) ?? throw new ArgumentException("no ECDSA key on P-256", nameof(publicKey));
+        var point = SshBytes.PointOf(publicKey) ?? throw new ArgumentException("not an ECDSA P-256 key", nameof(publicKey));
         var texts = Encoding.UTF8.GetByteCount(certificate.Command + certificate.Sources + certificate.KeyId + string.Concat(certificate.Principals));
         var bytes = new SshBytes(new byte[Overhead + texts]);
         bytes.Text(CertificateType);

@@ -11,7 +11,7 @@ namespace Cavra.Actors.Credentials.Vault;
 public sealed record AwsLoginOptions(Uri StsEndpoint, string Region, string? ServerId, Uri? ContainerEndpoint, Uri? MetadataEndpoint)
 {
     /// <summary>The addresses that <see cref="ParseCredentialEndpoint"/> accepts, for messages.</summary>
-    public const string CredentialEndpointRule = "an https address, or an http address on loopback or link-local";
+    public const string CredentialEndpointRule = "an https URL, or an http URL with a loopback or link-local address";
 
     private const string GlobalRegion = "us-east-1";
 
@@ -50,7 +50,7 @@ public sealed record AwsLoginOptions(Uri StsEndpoint, string Region, string? Ser
         && (address.Scheme == "https" || (address.Scheme == "http" && address.IsLoopback))
             ? address
             : throw new VaultSettingException(
-                "AWS_STS_ENDPOINT", "must be the https address, without a path, of the STS endpoint that Vault uses (docs/guides/vault.md)");
+                "AWS_STS_ENDPOINT", "must be the https URL, without a path, of the STS endpoint that Vault uses (docs/guides/vault.md)");
 
     // Regional endpoints are sts.REGION.DOMAIN, also behind the prefix of a VPC endpoint.
     private static string InferRegion(Uri sts) =>

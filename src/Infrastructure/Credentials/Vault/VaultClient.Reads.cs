@@ -20,14 +20,15 @@ public sealed partial class VaultClient
     /// <exception cref="VaultException">Vault refused or is unavailable.</exception>
     public async Task<VaultSecret> ReadDatabase(VaultToken token, string mount, string role, CancellationToken cancellationToken)
     {
-        using var answer = await _connection.Send(HttpMethod.Get, $"{mount}/creds/{role}", token, null, $"credentials of {mount}/{role}",
+        using var answer = await _connection.Send(HttpMethod.Get, $"{mount}/creds/{role}", token, null, $"requesting credentials from {mount}/{role}",
             repeat: false, cancellationToken, "data.username", "data.password");
         var (user, password) = (answer.Take("data.username"), answer.Take("data.password"));
         if (user is not null && password is not null && answer.LeaseId.Length > 0)
             return new VaultSecret(password, answer.RequestId) { User = user, LeaseId = answer.LeaseId, LeaseS = answer.LeaseDuration };
         user?.Wipe();
         password?.Wipe();
-        throw new VaultException($"{mount}/{role} gave no leased user and password: is it a dynamic role of the database engine?")
+        throw new VaultException(
+            $"{mount}/{role} did not return a leased username and password. Check that it is a dynamic role of the database secrets engine")
         {
             RequestId = answer.RequestId,
         };
@@ -62,7 +63,7 @@ public sealed partial class VaultClient
         catch (VaultException error) when (error.Status == 400)
         {
             // Version 1 returns the value of a field named "error" as the error message, so the reason may be the secret.
-            throw new VaultException($"{operation}: Vault answered 400; if the secret has a field named 'error', rename it", error.Status);
+            throw new VaultException($"{operation}: Vault returned 400. If the secret has a field named 'error', rename it", error.Status);
         }
     }
 

@@ -39,7 +39,8 @@ public sealed partial class VaultClient
         var line = Text(answer, "data.signed_key", "signing a certificate");
         return SshSigned.Read(line) is { } signed && (certificate.Command is not { } command || signed.Forces(command))
             ? (line, answer.RequestId)
-            : throw new VaultException($"the role {role} at {mount} signed another certificate than it was asked for: allow force-command in it");
+            : throw new VaultException(
+                $"the role {role} at {mount} signed a certificate that differs from the request. Allow force-command in the role");
     }
 
     /// <summary>The public key by which hosts trust the engine.</summary>
@@ -53,7 +54,7 @@ public sealed partial class VaultClient
 
     private static string Text(VaultAnswer answer, string path, string what)
     {
-        using var value = answer.Take(path) ?? throw new VaultException($"{what}: Vault's answer has no {path}");
+        using var value = answer.Take(path) ?? throw new VaultException($"{what}: Vault's response has no {path}");
         return Encoding.UTF8.GetString(value.GetSpan()).Trim();
     }
 }

@@ -33,7 +33,7 @@ public sealed partial class VaultClient : IDisposable
         return answer is { ClientToken: { Length: > 0 } token, Accessor: { Length: > 0 } accessor }
             ? new VaultToken(token, accessor, answer.TokenDuration, answer.RequestId)
             : throw new VaultException(
-                "Vault answered the login without a token that can be revoked (batch tokens cannot): use a role that gives service tokens"
+                "the Vault login did not return a revocable token. Use a role that issues service tokens, not batch tokens"
             );
     }
 
@@ -119,7 +119,7 @@ public sealed partial class VaultClient : IDisposable
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw new VaultException($"{_options.SecretFile} cannot be read: it is needed to log in to Vault");
+            throw new VaultException($"{_options.SecretFile} cannot be read, and it is required to log in to Vault");
         }
     }
 }

@@ -76,7 +76,7 @@ internal sealed class VaultConnection : IDisposable
         {
             await using var stream = await response.Content.ReadAsStreamAsync(deadline.Token);
             using var content = await SecretBuffer.ReadToEnd(stream, MaxAnswerBytes, deadline.Token)
-                ?? throw new VaultException($"{operation}: Vault's answer is larger than {MaxAnswerBytes} bytes");
+                ?? throw new VaultException($"{operation}: Vault's response is larger than {MaxAnswerBytes} bytes");
             return content.Length == 0 ? new VaultAnswer() : VaultAnswer.Read(content.GetSpan(), wanted);
         }
         catch (Exception error)

@@ -67,10 +67,10 @@ internal static partial class VaultErrors
         {
             400 or 403 when isLogin => $"Vault refused the login {code}: check the role and the secret file",
             403 => $"{operation}: Vault refused {code}: the role's policy does not allow it, or the token has expired",
-            404 => $"{operation}: Vault has nothing there {code}",
-            429 => $"{operation}: Vault is a standby or limits the rate {code}",
+            404 => $"{operation}: path not found in Vault {code}",
+            429 => $"{operation}: Vault is in standby mode or is rate limiting requests {code}",
             503 => $"{operation}: Vault is sealed or not ready {code}",
-            _ => $"{operation}: Vault answered {status}{(reason.Length > 0 ? ": " + reason : "")}",
+            _ => $"{operation}: Vault returned {status}{(reason.Length > 0 ? ": " + reason : "")}",
         };
     }
 

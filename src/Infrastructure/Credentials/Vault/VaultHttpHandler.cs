@@ -37,11 +37,11 @@ public sealed class VaultHttpHandler : DelegatingHandler
         var problem = error switch
         {
             HttpRequestException { InnerException: AuthenticationException tls } => DescribeTlsFailure(node, tls),
-            HttpRequestException { HttpRequestError: HttpRequestError.ConfigurationLimitExceeded } => "Vault's answer is too large",
+            HttpRequestException { HttpRequestError: HttpRequestError.ConfigurationLimitExceeded } => "Vault's response is too large",
             HttpRequestException or IOException => $"Vault at {node} cannot be reached",
             OperationCanceledException when !callerToken.IsCancellationRequested =>
-                $"Vault at {node} did not answer within {_options.Timeout.TotalSeconds:0} s",
-            JsonException => $"what answers at {node} does not speak Vault's API",
+                $"Vault at {node} did not respond within {_options.Timeout.TotalSeconds:0} s",
+            JsonException => $"the server at {node} did not return a valid Vault API response",
             _ => null,
         };
         return problem is null ? null : new VaultException($"{operation}: {problem}");
@@ -134,9 +134,9 @@ public sealed class VaultHttpHandler : DelegatingHandler
                 response.Dispose();
                 if (!_nodes.Follow(location))
                     throw new VaultException(
-                        $"{operation}: Vault's standby names {VaultNodes.Shown(location)} as the active node, and " +
-                        "CAVRA_VAULT__ADDRESS does not: add it there", status);
-                if (++redirects > MaxRedirects) throw new VaultException($"{operation}: Vault's nodes send their callers to one another", status);
+                        $"{operation}: the Vault standby redirected to the active node {VaultNodes.Shown(location)}, which is not in "
+                            + "CAVRA_VAULT__ADDRESS. Add it to that setting", status);
+                if (++redirects > MaxRedirects) throw new VaultException($"{operation}: the Vault nodes redirect to each other in a loop", status);
             }
             catch (HttpRequestException error) when (IsConnectFailure(error) && ++unreachable < _options.Addresses.Length)
             {

@@ -16,7 +16,7 @@ public sealed partial record VaultOptions
     public static VaultOptions? ReadServerLogin(Func<string, string?> setting)
     {
         if (LoginSettings.All(name => Text(setting, ServerSection + name) is null)) return null;
-        var options = Read(setting, needsLogin: false) ?? throw new VaultSettingException("ADDRESS", "is missing: a server login is configured");
+        var options = Read(setting, needsLogin: false) ?? throw new VaultSettingException("ADDRESS", "is required when a server login is configured");
         return (options with { IsServer = true }).ReadLogin(setting);
     }
 
@@ -66,6 +66,6 @@ public sealed partial record VaultOptions
 
         string? Find(string name) => Text(setting, IsServer ? ServerSection + name : name);
 
-        string Require(string name) => Find(name) ?? throw new VaultSettingException(Qualify(name), $"is missing: the {method} login needs it");
+        string Require(string name) => Find(name) ?? throw new VaultSettingException(Qualify(name), $"is required for the {method} login");
     }
 }

@@ -99,11 +99,11 @@ public sealed partial record VaultOptions
     private static Uri ReadAddress(string text)
     {
         if (!Uri.TryCreate(text, UriKind.Absolute, out var address) || address.Scheme is not ("https" or "http") || address.UserInfo.Length > 0)
-            throw new VaultSettingException("ADDRESS", "must be an https address such as https://vault.example:8200, or several separated by commas");
+            throw new VaultSettingException("ADDRESS", "must be an https URL such as https://vault.example:8200, or a comma-separated list of them");
         // Values and tokens in clear on a network are no better than none.
         return address.Scheme == "https" || address.IsLoopback
             ? address
-            : throw new VaultSettingException("ADDRESS", "must be https; http is for a Vault on this machine's loopback only");
+            : throw new VaultSettingException("ADDRESS", "must be https; http is allowed only for a Vault on a loopback address");
     }
 
     private static TimeSpan ReadTimeout(string? text)

@@ -57,7 +57,7 @@ public sealed class AnchorFile : IDisposable
             }
         }
 
-        throw new IOException($"{FileLimit} processes hold the anchor files under {data.Root}");
+        throw new IOException($"all {FileLimit} anchor files under {data.Root} are in use by other processes");
     }
 
     /// <summary>Writes one line for each batch of heads, all of them in one go; they are on the disk when it returns.</summary>
@@ -108,7 +108,8 @@ public sealed class AnchorFile : IDisposable
         if (tail[read - 1] != (byte)'\n') AppendOnly.Write(handle, "\n"u8, path);
         var last = Encoding.UTF8.GetString(tail, 0, read).Split('\n').Reverse().Select(AnchorLine.Parse).FirstOrDefault(l => l is not null);
         if (last is null && length > AnchorLine.LengthLimit)
-            throw new InvalidDataException($"{path} does not end in a checkpoint. Move it to a safe place; a new one is begun at the next start.");
+            throw new InvalidDataException(
+                $"{path} does not end in a checkpoint. Move it to a safe place. Cavra creates a new file at the next startup.");
         return last;
     }
 }

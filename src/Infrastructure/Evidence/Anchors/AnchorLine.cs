@@ -59,7 +59,7 @@ public sealed record AnchorLine
 
     private static ReadOnlyMemory<byte> CreateBody(string keyId, long number, DateTimeOffset at, string previous, ImmutableArray<AnchoredHead> heads)
     {
-        if (heads.Length > HeadLimit) throw new ArgumentException($"a line takes at most {HeadLimit} heads", nameof(heads));
+        if (heads.Length > HeadLimit) throw new ArgumentException($"an anchor line can contain at most {HeadLimit} chain heads", nameof(heads));
         var buffer = new ArrayBufferWriter<byte>(256 + (heads.Length * 100));
         using (var json = new Utf8JsonWriter(buffer))
         {

@@ -36,7 +36,7 @@ public sealed class EvidenceBundle(
     {
         var (tenant, session, upTo) = (head.Session.TenantId, head.Session.SessionId, head.Session.LastEventSeq);
         var view = await sessions.ViewAt(tenant, session, upTo, cancellationToken)
-            ?? throw new InvalidOperationException($"session {session} has no event {upTo}");
+            ?? throw new InvalidOperationException($"run {session} has no event {upTo}");
         var key = await signer.GetCurrentKeyAsync(cancellationToken);
         var now = time.GetUtcNow();
         await using var bundle = await SignedZip.Begin(to, now, cancellationToken);

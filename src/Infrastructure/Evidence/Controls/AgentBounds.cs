@@ -5,9 +5,9 @@ internal sealed class AgentBounds : Control
 {
     public override string Name => "agents";
 
-    public override string Question => "Did AI agents stay within the limits of their accounts?";
+    public override string Question => "Did AI agents stay within the limits of their service accounts?";
 
-    public override string Things => "starts by agents";
+    public override string Things => "runs started by AI agents";
 
     private protected override void Judge(RunStory run)
     {
@@ -15,7 +15,7 @@ internal sealed class AgentBounds : Control
         var proof = RunStory.Proof(run.Created!, $"{run.RequestedBy} started {run.RunbookId} in {run.Environment}");
         if (RunStory.Member(run.Facts, "limits") is not { ValueKind: JsonValueKind.Object } limits)
         {
-            Add(run.Answer(ControlResult.Unknown, "the run does not say what its account was limited to", proof));
+            Add(run.Answer(ControlResult.Unknown, "the run does not record the limits of its service account", proof));
             return;
         }
 

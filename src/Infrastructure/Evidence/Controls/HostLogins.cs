@@ -41,7 +41,7 @@ public sealed class HostLogins : Control, ILogConsumer
     public override string Name => "host-logins";
 
     /// <inheritdoc/>
-    public override string Question => "Was every login on the hosts one of a run?";
+    public override string Question => "Did every host login come from a run?";
 
     /// <inheritdoc/>
     public override string Things => "logins";
@@ -84,11 +84,11 @@ public sealed class HostLogins : Control, ILogConsumer
         }
 
         if (_withoutLog.Count > 0)
-            _limits.Add($"{_withoutLog.Count} hosts that runs acted on, without a log here: {string.Join(", ", _withoutLog)}");
-        _limits.Add("hosts that neither a run nor a log names, and whatever was removed from a log on its host");
+            _limits.Add($"{_withoutLog.Count} hosts that runs used but for which no log was provided: {string.Join(", ", _withoutLog)}");
+        _limits.Add("hosts that appear in neither a run nor a log, and entries that were removed from a host's log");
         if (_byTime > 0)
-            _limits.Add($"who was behind {_byTime} logins that fit a run by time, account and host alone; certificates tell them apart");
-        if (_log.HasLocalTimes) _limits.Add("the zone of log lines that name none; they were read in the zone given, or as UTC");
+            _limits.Add($"the origin of {_byTime} logins that match a run only by time, user and host; use SSH certificates for an exact match");
+        if (_log.HasLocalTimes) _limits.Add("the time zone of log lines without one; they were read in the specified zone, or as UTC");
     }
 
     private protected override void Judge(RunStory run)
@@ -134,7 +134,7 @@ public sealed class HostLogins : Control, ILogConsumer
     }
 
     private static string Describe(HostLog host, DateTimeOffset at, LoginMessage login) =>
-        $"{host.Name}: the login of {login.Account} at {at:yyyy-MM-dd HH:mm:ss} UTC";
+        $"{host.Name}: login by {login.Account} at {at:yyyy-MM-dd HH:mm:ss} UTC";
 
     // If the log lacks the end of a run's login, that login must not explain every later sudo command of the same account.
     private static IEnumerable<HostLogin> SplitOffLaterCommands(HostLogin login)
@@ -172,7 +172,7 @@ public sealed class HostLogins : Control, ILogConsumer
         {
             if (login.Cause is not null || login.Message.Certificate.Length > 0 || login.Message.Account != account) continue;
             if (login.Message is { Kind: LoginMessageKind.Login, UsesKey: false }) continue;
-            login.Cause = (run, RunStory.Proof(command.Event, $"step {command.Step} acted on {name} as {account} then"));
+            login.Cause = (run, RunStory.Proof(command.Event, $"step {command.Step} ran on {name} as {account} at that time"));
             _byTime++;
         }
     }
@@ -185,8 +185,8 @@ public sealed class HostLogins : Control, ILogConsumer
         var message = login.Message;
         var words = new StringBuilder($"from {message.From}");
         if (message.Description.Length > 0) words.Append(" by ").Append(message.Description);
-        words.Append(login.End is { } end ? $", for {Length(end - login.At)}" : ", its end is not in the log");
-        if (login.Cause is null && message.Certificate.Length > 0) words.Append("; its certificate says: ").Append(message.Certificate);
+        words.Append(login.End is { } end ? $", for {Length(end - login.At)}" : ", no logout recorded");
+        if (login.Cause is null && message.Certificate.Length > 0) words.Append("; certificate: ").Append(message.Certificate);
         foreach (var command in login.Commands) words.Append("; ").Append(command.Message.Description);
         return new()
         {
@@ -209,11 +209,13 @@ public sealed class HostLogins : Control, ILogConsumer
     {
         if (archive.Archive is { } range)
         {
-            if (host.First > range.Since + TimeSpan.FromHours(1)) _limits.Add($"{host.Name} before {host.First:yyyy-MM-dd HH:mm} UTC: its log begins there");
-            if (host.Last < range.Until - TimeSpan.FromHours(1)) _limits.Add($"{host.Name} after {host.Last:yyyy-MM-dd HH:mm} UTC: its log ends there");
+            if (host.First > range.Since + TimeSpan.FromHours(1)) _limits.Add(
+                $"{host.Name} before {host.First:yyyy-MM-dd HH:mm} UTC, when its log starts");
+            if (host.Last < range.Until - TimeSpan.FromHours(1)) _limits.Add(
+                $"{host.Name} after {host.Last:yyyy-MM-dd HH:mm} UTC, when its log ends");
         }
 
         if (host.Ahead is { } ahead && ahead.Duration() > Slack)
-            _limits.Add($"{host.Name} to the minute: its clock is {Length(ahead.Duration())} {(ahead > TimeSpan.Zero ? "ahead" : "behind")}");
+            _limits.Add($"exact times on {host.Name}: its clock is {Length(ahead.Duration())} {(ahead > TimeSpan.Zero ? "ahead" : "behind")}");
     }
 }

@@ -7,9 +7,9 @@ internal sealed class NoSelfApproval : Control
 {
     public override string Name => "no-self-approval";
 
-    public override string Question => "Did nobody approve what he had asked for himself?";
+    public override string Question => "Was every run free of self-approval?";
 
-    public override string Things => "runs that people decided about";
+    public override string Things => "runs with approval decisions";
 
     private protected override void Judge(RunStory run)
     {
@@ -17,8 +17,8 @@ internal sealed class NoSelfApproval : Control
         var own = run.Votes.Where(v => v.Approved && (run.IsOwn(v) || IsProgram(v))).ToList();
         var voters = string.Join(", ", own.Select(v => v.By).Distinct());
         Add(own.Count == 0
-            ? run.Answer(ControlResult.Held, "asked for by " + run.Person, run.Votes.Select(RunStory.Proof))
-            : run.Answer(ControlResult.Exception, $"{voters} approved, and {run.RequestedBy} had asked", own.Select(RunStory.Proof)));
+            ? run.Answer(ControlResult.Held, "requested by " + run.Person, run.Votes.Select(RunStory.Proof))
+            : run.Answer(ControlResult.Exception, $"approved by {voters} and requested by {run.RequestedBy}", own.Select(RunStory.Proof)));
     }
 
     private static bool IsProgram(CastVote vote) => vote.By.StartsWith(ServiceAccount.SubjectPrefix, StringComparison.Ordinal);

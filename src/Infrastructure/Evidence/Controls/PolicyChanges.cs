@@ -9,17 +9,17 @@ internal sealed class PolicyChanges : Control
 {
     public override string Name => "policy-changes";
 
-    public override string Question => "Did a second person accept every change of policy?";
+    public override string Question => "Did a second person accept every policy change?";
 
     /// <inheritdoc/>
-    public override string Things => "changes of policy";
+    public override string Things => "policy changes";
 
     /// <inheritdoc/>
     public override bool IsOfRuns => false;
 
     /// <inheritdoc/>
     public override IReadOnlyCollection<string> Limits =>
-        ["a policy that is kept in a file on the hosts is changed there, and so is not among these"];
+        ["changes to a policy that is loaded from a file on the servers"];
 
     /// <inheritdoc/>
     public override void End(CheckResult archive)
@@ -35,7 +35,7 @@ internal sealed class PolicyChanges : Control
             Add(new()
             {
                 Result = ControlResult.Unknown,
-                Why = "the archive does not have them; one that is made by this release does",
+                Why = "the archive does not include policy changes; export it again with this release",
                 TicketId = "",
                 RequestedBy = "",
                 At = manifest.CreatedAt,
@@ -61,12 +61,14 @@ internal sealed class PolicyChanges : Control
     private static (ControlResult Result, string Why) Evaluate(PolicyProposal change)
     {
         var by = change.DecidedBy ?? "";
-        if (by == change.ProposedFor) return (ControlResult.Exception, $"{by} accepted it, and had proposed it");
+        if (by == change.ProposedFor) return (ControlResult.Exception, $"{by} both proposed and accepted the change");
         if (change.GetSourceName() is { } source)
         {
             if (change.SourceEditors is not [_, ..] editors)
-                return (ControlResult.Unknown, $"accepted by {by}, but the archive does not say who set up the source {source}; export it again");
-            if (editors.Contains(by)) return (ControlResult.Exception, $"{by} accepted it, and had created or changed its source {source}");
+                return (ControlResult.Unknown,
+                    $"accepted by {by}, but the archive does not record who set up the repository {source}; export it again");
+            if (editors.Contains(by)) return (ControlResult.Exception,
+                $"{by} accepted the change and also created or edited its repository {source}");
         }
 
         return (ControlResult.Held, $"accepted by {by}: {change.Reason}");

@@ -14,7 +14,7 @@ internal sealed class ReviewedEmergencies : Control
 
     public override string Name => "emergencies";
 
-    public override string Question => "Was every emergency reviewed in time by somebody else?";
+    public override string Question => "Was every emergency reviewed on time by a second person?";
 
     /// <inheritdoc/>
     public override string Things => "emergencies";
@@ -44,7 +44,8 @@ internal sealed class ReviewedEmergencies : Control
         }
 
         foreach (var (id, runs) in _used.Where(u => archive.BreakGlasses.All(b => b.BreakGlassId != u.Key)))
-            Add(runs[0].Run.Answer(ControlResult.Unknown, $"the evidence does not have {id}; an archive of all runs of the time does", runs.Select(r => r.Proof)));
+            Add(runs[0].Run.Answer(ControlResult.Unknown,
+                $"the evidence does not include {id}; export an archive of all runs in the period", runs.Select(r => r.Proof)));
     }
 
     private protected override void Judge(RunStory run)
@@ -61,11 +62,12 @@ internal sealed class ReviewedEmergencies : Control
 
     private static (ControlResult Result, string Why) Judge(BreakGlassItem item) => item switch
     {
-        { ReviewedBy: Withdrawn } => (ControlResult.Exception, "it was closed as unused, and nobody has reviewed it"),
-        { ReviewedBy: null, ReviewDueAt: null } => (ControlResult.Exception, "nobody has reviewed it"),
-        { ReviewedBy: null } => (ControlResult.Exception, $"nobody has reviewed it; that was due by {item.ReviewDueAt:yyyy-MM-dd HH:mm} UTC"),
+        { ReviewedBy: Withdrawn } => (ControlResult.Exception, "closed as unused and not reviewed"),
+        { ReviewedBy: null, ReviewDueAt: null } => (ControlResult.Exception, "not reviewed yet"),
+        { ReviewedBy: null } => (ControlResult.Exception, $"not reviewed; the review was due by {item.ReviewDueAt:yyyy-MM-dd HH:mm} UTC"),
         _ when item.ReviewedBy == item.RequestedBy || item.ReviewedBy == item.ConfirmedBy =>
-            (ControlResult.Exception, $"{item.ReviewedBy} reviewed it{(item.ReviewedAt > item.ReviewDueAt ? " late" : "")}, and had opened it too"),
+            (ControlResult.Exception,
+                $"{item.ReviewedBy} reviewed it{(item.ReviewedAt > item.ReviewDueAt ? " late" : "")}, but is also the person who opened it"),
         _ when item.ReviewedAt > item.ReviewDueAt =>
             (ControlResult.Exception, $"{item.ReviewedBy} reviewed it late, on {item.ReviewedAt:yyyy-MM-dd HH:mm} UTC"),
         _ => (ControlResult.Held, $"reviewed by {item.ReviewedBy}"),

@@ -7,7 +7,7 @@ internal sealed class TwoPeople : Control
 {
     public override string Name => "two-people";
 
-    public override string Question => "Did a second person agree to every change?";
+    public override string Question => "Did a second person approve every change?";
 
     private protected override void Judge(RunStory run)
     {
@@ -22,8 +22,8 @@ internal sealed class TwoPeople : Control
             isChange = true;
             proofs.AddRange(agreed.Select(RunStory.Proof));
             if (agreed.Count > 0) continue;
-            alone.Add($"{command.Step}{(command.IsRollback ? " (its way back)" : command.IsSignedPreview ? " (preview of a signed commit)" : "")}");
-            proofs.Add(RunStory.Proof(command.Event, $"step {command.Step} was sent without a vote of another person"));
+            alone.Add($"{command.Step}{(command.IsRollback ? " (rollback)" : command.IsSignedPreview ? " (preview of a signed commit)" : "")}");
+            proofs.Add(RunStory.Proof(command.Event, $"step {command.Step} started without a second person's approval"));
         }
 
         // A run that only read, or in which nothing was carried out, is no change.
@@ -31,7 +31,7 @@ internal sealed class TwoPeople : Control
         var steps = alone.Distinct(StringComparer.Ordinal).ToList();
         Add(steps.Count == 0
             ? run.Answer(ControlResult.Held, "approved by " + string.Join(", ", Others(run)), proofs)
-            : run.Answer(ControlResult.Exception, $"nobody else agreed to step {string.Join(", ", steps)}{Emergency(run)}", proofs));
+            : run.Answer(ControlResult.Exception, $"no second person approved step {string.Join(", ", steps)}{Emergency(run)}", proofs));
     }
 
     private static IEnumerable<string> Others(RunStory run) =>

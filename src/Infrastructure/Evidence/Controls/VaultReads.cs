@@ -69,10 +69,10 @@ public sealed class VaultReads(IReadOnlyList<string> pathPrefixes, Action<ILogCo
             else Add(DescribeUnexplained(read));
         }
 
-        if (refusedWithoutRun > 0) _limits.Add($"{refusedWithoutRun} failed requests of no run; they returned no secret");
+        if (refusedWithoutRun > 0) _limits.Add($"{refusedWithoutRun} failed requests that did not come from a run and returned no secret");
         if (pathPrefixes.Count > 0) _limits.Add("reads outside " + string.Join(", ", pathPrefixes));
         if (_archive?.Environment is { } only) _limits.Add($"runs outside {only}; their reads are listed as exceptions");
-        _limits.Add("whatever was removed from the log, or filtered out by the audit device");
+        _limits.Add("entries that were removed from the log or filtered out by the audit device");
         CheckCoverage();
     }
 
@@ -127,8 +127,8 @@ public sealed class VaultReads(IReadOnlyList<string> pathPrefixes, Action<ILogCo
         {
             null => "",
             var run when _byRequestId.TryGetValue(read.RequestId, out var other) => $"; run {other.RunId} recorded it, but it was sent for run {run}",
-            var run when _runIds.Contains(run) => $"; its correlation id names run {run}, but that run did not record this request",
-            var run => $"; its correlation id names run {run}, which is not in this archive",
+            var run when _runIds.Contains(run) => $"; its correlation ID refers to run {run}, but that run did not record this request",
+            var run => $"; its correlation ID refers to run {run}, which is not in this archive",
         };
         return CreateAnswer(read, ControlResult.Exception, claim + (read.IsResponse ? "" : "; its response is not in the log"));
     }
@@ -155,16 +155,17 @@ public sealed class VaultReads(IReadOnlyList<string> pathPrefixes, Action<ILogCo
         foreach (var at in _auditDisabledAt) AddUnread($"an audit device was disabled at {at:yyyy-MM-dd HH:mm:ss} UTC, so reads may be missing.");
         var missing = _byRequestId.Where(r => IsInPeriod(r.Value.At) && !_loggedRequestIds.Contains(r.Key)).OrderBy(r => r.Value.At).ToList();
         foreach (var (id, request) in missing.Take(MaxListedProblems))
-            AddUnread($"run {request.RunId}: its request {id} of {request.At:yyyy-MM-dd HH:mm} UTC is not in the logs. Pass every node's files.");
-        if (missing.Count > MaxListedProblems) AddUnread($"{missing.Count - MaxListedProblems} more requests of runs are not in the logs.");
+            AddUnread($"run {request.RunId}: request {id} at {request.At:yyyy-MM-dd HH:mm} UTC is not in the logs. Pass the log files of every Vault "
+                + "node.");
+        if (missing.Count > MaxListedProblems) AddUnread($"{missing.Count - MaxListedProblems} more requests from runs are not in the logs.");
         if (Log.Period is not var (first, last) || (_archive is not null && (last < _archive.Since || first >= _archive.Until)))
         {
             AddUnread("the logs have no audit entry from the archive's period.");
             return;
         }
 
-        if (first > _archive?.Since + CoverageTolerance) _limits.Add($"Vault before {first:yyyy-MM-dd HH:mm} UTC: its log begins there");
-        if (last < _archive?.Until - CoverageTolerance) _limits.Add($"Vault after {last:yyyy-MM-dd HH:mm} UTC: its log ends there");
+        if (first > _archive?.Since + CoverageTolerance) _limits.Add($"Vault before {first:yyyy-MM-dd HH:mm} UTC, when its log starts");
+        if (last < _archive?.Until - CoverageTolerance) _limits.Add($"Vault after {last:yyyy-MM-dd HH:mm} UTC, when its log ends");
     }
 
     private bool IsInPeriod(DateTimeOffset at) => _archive is null || (at >= _archive.Since && at < _archive.Until);

@@ -25,7 +25,7 @@ internal sealed class HostLogin(DateTimeOffset at, LoginMessage message)
 
     /// <summary>Creates a placeholder for a sudo command whose login is not in the log.</summary>
     public static HostLogin CreateForCommand(LoginEvent command) =>
-        new(command.At, new(LoginMessageKind.Sudo) { Account = command.Message.Account, From = "a login that the log does not have" })
+        new(command.At, new(LoginMessageKind.Sudo) { Account = command.Message.Account, From = "an unrecorded login" })
         {
             End = command.At,
             Commands = { command },

@@ -110,7 +110,8 @@ public sealed class EvidenceKey : ISigningKey, IDisposable
         {
             key.Dispose();
             throw new CryptographicException(
-                $"{path} holds no EC P-256 private key in PEM. Evidence cannot be signed: restore the file from a backup, or move it away to begin with a new key.",
+                $"{path} does not contain an EC P-256 private key in PEM format, so evidence cannot be signed. Restore the file from a backup, or "
+                    + "move it away to generate a new key.",
                 e
             );
         }

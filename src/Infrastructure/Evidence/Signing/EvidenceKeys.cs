@@ -83,7 +83,7 @@ public sealed class EvidenceKeys : IDisposable
     /// <exception cref="CryptographicException">Another installation's key sealed it, or it was changed.</exception>
     public byte[] Open(string purpose, ReadOnlySpan<byte> whole, ReadOnlySpan<byte> associated = default)
     {
-        if (whole.Length < NonceBytes + TagBytes) throw new CryptographicException("a sealed text is too short");
+        if (whole.Length < NonceBytes + TagBytes) throw new CryptographicException("the encrypted value is too short");
         var plain = new byte[whole.Length - NonceBytes - TagBytes];
         foreach (var key in All)
         {
@@ -99,7 +99,7 @@ public sealed class EvidenceKeys : IDisposable
             }
         }
 
-        throw new CryptographicException("none of this installation's keys sealed it");
+        throw new CryptographicException("the value was not encrypted with any of this instance's keys");
     }
 
     /// <inheritdoc/>

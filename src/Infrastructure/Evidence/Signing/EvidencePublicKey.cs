@@ -12,7 +12,7 @@ public sealed class EvidencePublicKey : IDisposable
     private EvidencePublicKey(ECDsa key)
     {
         var parameters = key.ExportParameters(includePrivateParameters: false);
-        if (parameters.Curve.Oid.Value != P256) throw new CryptographicException("the key is not on the curve P-256");
+        if (parameters.Curve.Oid.Value != P256) throw new CryptographicException("the key does not use the P-256 curve");
         var (x, y) = (Base64Url.EncodeToString(parameters.Q.X), Base64Url.EncodeToString(parameters.Q.Y));
         KeyId = Base64Url.EncodeToString(SHA256.HashData(Encoding.ASCII.GetBytes($$"""{"crv":"P-256","kty":"EC","x":"{{x}}","y":"{{y}}"}""")));
         Pem = key.ExportSubjectPublicKeyInfoPem() + "\n";
@@ -36,7 +36,7 @@ public sealed class EvidencePublicKey : IDisposable
         }
         catch (ArgumentException e)
         {
-            throw new CryptographicException("there is no key in PEM", e);
+            throw new CryptographicException("no PEM-encoded key found", e);
         }
 
         return Of(given);
@@ -50,7 +50,7 @@ public sealed class EvidencePublicKey : IDisposable
         for (var rest = pem.AsSpan(); PemEncoding.TryFind(rest, out var found); rest = rest[found.Location.End..])
             // Some tools write the curve in front.
             if (rest[found.Label].EndsWith("KEY", StringComparison.Ordinal)) keys.Add(FromPem(rest[found.Location].ToString()));
-        return keys.Count > 0 ? keys : throw new CryptographicException("there is no key in PEM");
+        return keys.Count > 0 ? keys : throw new CryptographicException("no PEM-encoded key found");
     }
 
     /// <summary>Whether a DER signature with SHA-256 is this key's.</summary>

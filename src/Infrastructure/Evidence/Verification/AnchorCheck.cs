@@ -45,13 +45,13 @@ internal sealed class AnchorCheck(IReadOnlyCollection<AnchoredChain> chains, IRe
 
         if (_number == 0)
         {
-            _findings.Add(new(path, "is no anchor file: it has not one checkpoint"));
+            _findings.Add(new(path, "is not an anchor file: it contains no checkpoints"));
             return [.. _findings];
         }
 
         var name = Path.GetFileName(path);
         if (chains.FirstOrDefault(c => c.File == name && !c.HasSeenOwn) is { } missing)
-            _findings.Add(new(path, $"cut or changed: the bundle's own checkpoint (n {missing.Own.Number}) is not in it"));
+            _findings.Add(new(path, $"truncated or modified: the bundle's checkpoint (number {missing.Own.Number}) is missing"));
         return [.. _findings];
     }
 
@@ -68,7 +68,7 @@ internal sealed class AnchorCheck(IReadOnlyCollection<AnchoredChain> chains, IRe
 
         if (!anchor.IsSignedBy(key))
         {
-            _findings.Add(new(where, $"changed: the signature of checkpoint {anchor.Number} does not fit"));
+            _findings.Add(new(where, $"changed: the signature of checkpoint {anchor.Number} is invalid"));
             return;
         }
 

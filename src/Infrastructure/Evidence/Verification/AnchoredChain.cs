@@ -32,13 +32,14 @@ internal sealed class AnchoredChain(SessionId session, ChainHashes hashes, long 
             // Anchored after the bundle was made: the session went on.
             return HasSeenOwn || anchor.At > Own.At
                 ? null
-                : $"the tail was cut off: event {head.EventId} was anchored at {anchor.At:yyyy-MM-dd HH:mm:ss} UTC, and the bundle of "
+                : $"truncated: event {head.EventId} was anchored at {anchor.At:yyyy-MM-dd HH:mm:ss} UTC, but the bundle from "
                     + $"{Own.At:yyyy-MM-dd HH:mm:ss} UTC ends with event {count}";
         }
 
         Compared++;
         return head.EventId >= 1 && hashes.Has(start, head.EventId, head.Hash.AsSpan())
             ? null
-            : $"history was rewritten: event {head.EventId} or one before it is not what was anchored at {anchor.At:yyyy-MM-dd HH:mm:ss} UTC";
+            : $"history was rewritten: event {head.EventId} or an earlier event differs from what was anchored at {anchor.At:yyyy-MM-dd HH:mm:ss} "
+                + "UTC";
     }
 }

@@ -58,7 +58,7 @@ internal sealed class ArchiveCheck
             _members.Listed(manifest!.Members);
             foreach (var member in manifest.Members) Member(member, manifest);
             foreach (var run in manifest.Runs.Where(r => r.File != MemberNames.Bundle(r.SessionId)))
-                _notes.Add($"run {run.SessionId}: its bundle is not in the archive but at {run.File}");
+                _notes.Add($"run {run.SessionId}: its bundle is not in the archive; it is stored at {run.File}");
             verdict = Judge(Verdict.Intact);
         }
 
@@ -88,7 +88,8 @@ internal sealed class ArchiveCheck
             Bundle(name, content, null, long.MaxValue);
         }
 
-        _notes.Add($"{_bundles.Count} bundles; no signed list says which runs belong, and {MemberNames.Runs} is not signed");
+        _notes.Add(
+            $"{_bundles.Count} bundles; completeness cannot be verified because there is no signed list of runs ({MemberNames.Runs} is not signed)");
         return new(Judge(Verdict.Unlisted), [.. _findings]) { Notes = [.. _notes], Warnings = [.. _warnings] };
     }
 

@@ -83,7 +83,7 @@ internal sealed class BundleCheck
         }
 
         foreach (var gap in LeaseGap.Find(_leases, manifest.Ended))
-            _warnings.Add($"run {manifest.SessionId}: the revocation of credential {gap.CredentialId} of step {gap.StepNumber} is not confirmed "
+            _warnings.Add($"run {manifest.SessionId}: the revocation of credential {gap.CredentialId} in step {gap.StepNumber} is not confirmed "
                 + $"({gap.State.WireName()}){(gap.Detail is null ? "" : ": " + gap.Detail)}");
     }
 
@@ -113,14 +113,14 @@ internal sealed class BundleCheck
             var root = session.RootElement;
             if (root.GetProperty("session_id").GetInt64() != manifest.SessionId || root.GetProperty("tenant_id").GetString() != manifest.TenantId
                 || root.GetProperty("last_event_seq").GetInt64() != manifest.Head.EventId || root.GetProperty("state").GetString() != manifest.State)
-                Found(MemberNames.Session, "is not the session of the manifest");
+                Found(MemberNames.Session, "does not match the run in the manifest");
         }
 
         var outputs = manifest.Members.Select(m => (Member: m, Output: MemberNames.ReadOutput(m.Name))).Where(m => m.Output is not null).ToList();
         foreach (var (member, output) in outputs.Where(m => walk.OutputHash(m.Output!.Value.Step, m.Output.Value.Stream) != m.Member.Sha256))
-            Found(member.Name, $"is not what the events say that step {output!.Value.Step} wrote");
+            Found(member.Name, $"does not match the output that the events record for step {output!.Value.Step}");
         foreach (var (step, stream) in walk.Outputs.Except(outputs.Select(o => o.Output!.Value)))
-            Found(MemberNames.Output(step, stream), "is missing: the events have such output");
+            Found(MemberNames.Output(step, stream), "is missing, although the events record this output");
         Anchor(manifest, walk);
     }
 
@@ -136,7 +136,7 @@ internal sealed class BundleCheck
             || anchor.Number != manifest.Anchor.N
         )
         {
-            Found(MemberNames.Anchor, "is no signed checkpoint of the manifest's head");
+            Found(MemberNames.Anchor, "is not a signed checkpoint of the chain head in the manifest");
             return;
         }
 

@@ -81,7 +81,8 @@ public static class BundleVerifier
         {
             var before = chains.Sum(c => c.Compared);
             findings.AddRange(new AnchorCheck(chains, trusted).Run(file));
-            notes.Add($"{file}: {chains.Sum(c => c.Compared) - before} heads of {(result.Manifest is null ? "these runs" : "this session")} compared");
+            notes.Add(
+                $"{file}: compared {chains.Sum(c => c.Compared) - before} chain heads for {(result.Manifest is null ? "these runs" : "this run")}");
         }
 
         return result with { Verdict = findings.Count == 0 ? result.Verdict : Verdict.Tampered, Findings = [.. findings], Notes = [.. notes] };

@@ -39,14 +39,14 @@ internal sealed class EventWalk(TenantId tenant, SessionId session, RunReading? 
         if (line.Length > LineLimit || EventLine.Read(line) is not { } stored)
         {
             _ids.Add(-number);
-            Break(number, "is no event");
+            Break(number, "is not a valid event");
             return;
         }
 
         _ids.Add(stored.EventId);
         if (_firstBreak is not null) return;
-        if (stored.SessionId != session) Break(number, $"is an event of session {stored.SessionId}");
-        else if (stored.EventId != number) Break(number, $"has event {stored.EventId} where event {number} belongs");
+        if (stored.SessionId != session) Break(number, $"is an event from run {stored.SessionId}");
+        else if (stored.EventId != number) Break(number, $"has event {stored.EventId} where event {number} is expected");
         else Follow(stored, number);
     }
 
@@ -55,17 +55,17 @@ internal sealed class EventWalk(TenantId tenant, SessionId session, RunReading? 
     {
         if (_firstBreak is not null) return Explain(_firstBreak);
         if (_ids.Count < headId)
-            return new($"{MemberNames.Events}, after event {_ids.Count}", $"the tail was cut off: events {_ids.Count + 1} to {headId} are missing");
+            return new($"{MemberNames.Events}, after event {_ids.Count}", $"truncated: events {_ids.Count + 1} to {headId} are missing");
         if (_ids.Count > headId)
             return new(
                 $"{MemberNames.Events}, event {headId + 1}",
-                $"inserted: {_ids.Count - headId} events follow event {headId}, with which the signed chain ends"
+                $"inserted: {_ids.Count - headId} events follow event {headId}, the last event in the signed chain"
             );
         return Convert.ToHexStringLower(_previous.AsSpan()) == headHash
             ? null
             : new(
                 $"{MemberNames.Events}, event {headId}",
-                "the chain holds in itself and ends in another head than the signed one: it was made anew"
+                "the hash chain is consistent, but its head differs from the signed head: the chain was regenerated"
             );
     }
 
@@ -84,7 +84,7 @@ internal sealed class EventWalk(TenantId tenant, SessionId session, RunReading? 
         _previous = EventChain.Next(_previous, stored);
         if (!_previous.AsSpan().SequenceEqual(stored.Hash.AsSpan()))
         {
-            Break(number, $"event {number} is not what was written");
+            Break(number, $"event {number} does not match its hash");
             return;
         }
 

@@ -20,14 +20,14 @@ internal sealed class SignedMembers
         _findings = findings;
         if (files.Count > EntryLimit)
         {
-            findings.Add(new("zip", $"has {files.Count} members; {kind} has at most {EntryLimit}"));
+            findings.Add(new("zip", $"has {files.Count} files; {kind} can have at most {EntryLimit}"));
             return;
         }
 
         foreach (var (name, entry) in files)
         {
-            if (!isKnown(name)) findings.Add(new(JsonSerializer.Serialize(name.Length > 200 ? name[..200] : name), $"is no member of {kind}"));
-            else if (!_entries.TryAdd(name, entry)) findings.Add(new(name, "is there twice"));
+            if (!isKnown(name)) findings.Add(new(JsonSerializer.Serialize(name.Length > 200 ? name[..200] : name), $"does not belong in {kind}"));
+            else if (!_entries.TryAdd(name, entry)) findings.Add(new(name, "appears twice"));
         }
     }
 
@@ -46,7 +46,7 @@ internal sealed class SignedMembers
             return (null, Verdict.Tampered);
         if (read(bytes) is not { } manifest)
         {
-            _findings.Add(new(MemberNames.Manifest, "is no manifest of evidence"));
+            _findings.Add(new(MemberNames.Manifest, "is not a valid evidence manifest"));
             return (null, Verdict.Tampered);
         }
 
@@ -58,7 +58,8 @@ internal sealed class SignedMembers
         }
 
         if (key.Verify(bytes, signature)) return (manifest, Verdict.Intact);
-        _findings.Add(new(MemberNames.Manifest, $"changed, or signed by someone else: {MemberNames.Signature} is not key {key.KeyId}'s signature of it"));
+        _findings.Add(new(MemberNames.Manifest,
+            $"modified, or signed by someone else: {MemberNames.Signature} is not a valid signature by key {key.KeyId}"));
         return (manifest, Verdict.Tampered);
     }
 
@@ -85,7 +86,7 @@ internal sealed class SignedMembers
     /// <summary>What is wrong with a member that was read to its end; null when it is what was signed.</summary>
     public static string? Difference(MemberStream content, ManifestMember member) =>
         content.Length != member.Bytes ? $"edited: {(content.Length > member.Bytes ? "longer" : "shorter")} than the {member.Bytes} bytes that were signed"
-        : content.Hash != member.Sha256 ? "edited: its content is not what was signed"
+        : content.Hash != member.Sha256 ? "edited: its content does not match the signed checksum"
         : null;
 
     /// <summary>A whole member; null when it is missing or too long.</summary>

@@ -24,7 +24,7 @@ public static class PackedFolder
     {
         var root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder));
         if (!Directory.Exists(root))
-            throw new DirectoryNotFoundException($"{folder} is no folder.");
+            throw new DirectoryNotFoundException($"{folder} is not a directory.");
         using var archive = new MemoryStream();
         using (var writer = new TarWriter(archive, TarEntryFormat.Pax, leaveOpen: true))
         {
@@ -32,7 +32,7 @@ public static class PackedFolder
             foreach (var entry in Entries(root))
             {
                 if (++count > MostEntries)
-                    throw new IOException($"{folder} has more than {MostEntries} files; name a smaller folder.");
+                    throw new IOException($"{folder} has more than {MostEntries} files. Specify a smaller directory.");
                 var name = Path.GetRelativePath(root, entry.FullName).Replace('\\', '/');
                 Write(writer, root, entry, name, archive.Length, mostBytes);
                 if (archive.Length > mostBytes)
@@ -44,7 +44,7 @@ public static class PackedFolder
     }
 
     private static IOException TooLarge(string folder, long mostBytes) =>
-        new($"{folder} has more than {mostBytes / (1024 * 1024)} MiB; name a smaller folder.");
+        new($"{folder} is larger than {mostBytes / (1024 * 1024)} MiB. Specify a smaller directory.");
 
     /// <summary>Each folder before what it holds, all by name. Links are not followed.</summary>
     private static IEnumerable<FileSystemInfo> Entries(string folder) => new DirectoryInfo(folder).EnumerateFileSystemInfos()
@@ -67,7 +67,8 @@ public static class PackedFolder
         {
             var end = Path.GetFullPath(target, Path.GetDirectoryName(entry.FullName)!);
             if (Path.IsPathRooted(target) || !end.StartsWith(root + Path.DirectorySeparatorChar, StringComparison.Ordinal))
-                throw new IOException($"{name} is a link out of the folder, to {target}: what it leads to would be missing elsewhere.");
+                throw new IOException(
+                    $"{name} is a symbolic link to {target}, which is outside the directory and would be missing on other machines.");
             packed.LinkName = target;
         }
         else if (entry is FileInfo file)

@@ -55,9 +55,9 @@ public sealed class CertificateFiles : IDisposable
             var problem = Renew();
             // Twice the same: not the moment between two files any more.
             if (problem is not null && _isUnfit) Remind(
-                $"the {Name} certificate was renewed and cannot be used, the old one ends {_current.Ends:u}: {problem}");
+                $"the renewed {Name} certificate cannot be used, and the previous one expires at {_current.Ends:u}: {problem}");
             else if (_current.IsNearItsEnd(_time.GetUtcNow())) Remind(
-                $"the {Name} certificate ends {_current.Ends:u} and was not renewed: {_paths[0]}");
+                $"the {Name} certificate expires at {_current.Ends:u} and has not been renewed: {_paths[0]}");
             _isUnfit = problem is not null;
         }
     }
@@ -86,7 +86,7 @@ public sealed class CertificateFiles : IDisposable
             if (hash.AsSpan().SequenceEqual(_seen)) return null;
             _current = Load(texts);
             (_seen, _reminded) = (hash, DateTimeOffset.MinValue);
-            Tell(new CertificateNews(IsWarning: false, $"the {Name} certificate was renewed and is good until {_current.Ends:u}"));
+            Tell(new CertificateNews(IsWarning: false, $"the {Name} certificate was renewed and is valid until {_current.Ends:u}"));
             return null;
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException or IOException or UnauthorizedAccessException)

@@ -27,7 +27,7 @@ public sealed record LoadedCertificate(X509Certificate2 Own, X509Certificate2Col
     {
         var authorities = new X509Certificate2Collection();
         authorities.ImportFromPem(authority);
-        if (authorities.Count == 0) throw new CryptographicException("the CA's file holds no certificate");
+        if (authorities.Count == 0) throw new CryptographicException("the CA file does not contain a certificate");
         using var pem = X509Certificate2.CreateFromPem(certificate, key);
         // A key that comes from PEM is not usable for TLS on every platform until it went through PKCS#12.
         return new LoadedCertificate(X509CertificateLoader.LoadPkcs12(pem.Export(X509ContentType.Pkcs12), password: null), authorities);

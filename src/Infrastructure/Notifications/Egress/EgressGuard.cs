@@ -43,7 +43,8 @@ public sealed class EgressGuard(ImmutableArray<string> allowPrivate, Func<string
         {
             if (!IsAllowed(host, address, target.Port))
                 throw new EgressRefusedException(
-                    $"{target.Host} is {address}, which is no public address; CAVRA_CONNECTORS__ALLOW_PRIVATE can name {host}:{target.Port}"
+                    $"{target.Host} resolves to {address}, which is not a public address. To allow it, add {host}:{target.Port} to "
+                        + "CAVRA_CONNECTORS__ALLOW_PRIVATE"
                 );
         }
 

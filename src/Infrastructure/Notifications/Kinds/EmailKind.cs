@@ -16,7 +16,7 @@ public sealed class EmailKind : IConnectorKind
     /// <inheritdoc/>
     public ConnectorRequest Render(ConnectorSettings connector, Notice notice)
     {
-        var mail = connector.Mail ?? throw new ArgumentException("is no email connector", nameof(connector));
+        var mail = connector.Mail ?? throw new ArgumentException("is not an email connector", nameof(connector));
         var message = new MimeMessage { Subject = $"[{notice.Severity}] {notice.Headline}", MessageId = MessageId(mail, notice) };
         message.From.Add(new MailboxAddress(mail.Sender.Name ?? "Cavra Actors", mail.Sender.Address));
         message.To.AddRange(mail.Recipients);

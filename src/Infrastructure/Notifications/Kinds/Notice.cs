@@ -44,29 +44,31 @@ public sealed record Notice(string Id, string EventType, JsonElement Payload, st
             var run = string.Create(CultureInfo.InvariantCulture, $"run {Text("session_id")} for {Text("ticket_id")} in {Text("environment")}");
             return EventType switch
             {
-                "approval.requested" => $"Approval wanted: {run}, step {Text("step_numbers")}, needs {Text("quorum")}",
-                "approval.reminder" => $"Still waiting for approval, soon overdue: {run}, step {Text("step_numbers")}, needs {Text("quorum")}",
+                "approval.requested" => $"Approval requested: {run}, step {Text("step_numbers")}, needs {Text("quorum")}",
+                "approval.reminder" => $"Still waiting for approval, due soon: {run}, step {Text("step_numbers")}, needs {Text("quorum")}",
                 "approval.expired" =>
-                    $"Approval overdue, nobody decided: {run}, step {Text("step_numbers")}, needs {Text("quorum")}. It can still be decided",
+                    $"Approval overdue: {run}, step {Text("step_numbers")}, needs {Text("quorum")}. You can still approve or reject it",
                 "question.asked" => $"Question{For}: {run}, step {Text("step_number")} ({Text("step")})",
                 "question.reminder" => $"Still waiting for an answer{For}: {run}, step {Text("step_number")} ({Text("step")})",
                 "session.failed" => $"Failed ({Text("reason")}): {run}",
                 "session.completed" => $"Completed: {run}",
                 "session.cancelled" => $"Cancelled: {run}",
                 "worker.lost" => $"Worker {Text("worker_id")} lost: {run}",
-                "break_glass.requested" => $"Break-glass asked for {Text("ticket_id")} by {Text("requested_by")}: another admin must confirm",
+                "break_glass.requested" =>
+                    $"Break-glass access requested for {Text("ticket_id")} by {Text("requested_by")}: another admin must confirm",
                 "break_glass.activated" =>
-                    $"Break-glass in force for {Text("ticket_id")} until {Text("expires_at")}: {Text("requested_by")} and {Text("confirmed_by")}",
-                "break_glass.expired" => $"Break-glass over for {Text("ticket_id")}: review due by {Text("review_due_at")}",
+                    $"Break-glass access active for {Text("ticket_id")} until {Text("expires_at")}: requested by {Text("requested_by")}, confirmed "
+                        + $"by {Text("confirmed_by")}",
+                "break_glass.expired" => $"Break-glass access ended for {Text("ticket_id")}: review due by {Text("review_due_at")}",
                 "emergency.declared" =>
-                    $"Emergency: {Text("requested_by")} acts alone, run {Text("session_id")} for {Text("ticket_id")}: {Text("reason")}. "
-                        + $"Not asked: {Text("not_asked")}. Review due by {Text("review_due_at")}",
+                    $"Emergency: {Text("requested_by")} bypassed approval in run {Text("session_id")} for {Text("ticket_id")}: {Text("reason")}. "
+                        + $"Skipped approvers: {Text("not_asked")}. Review due by {Text("review_due_at")}",
                 "break_glass.review_due" when Text("session_id") is { Length: > 0 } id =>
-                    $"The emergency change of run {id} was not reviewed in time",
+                    $"The emergency change in run {id} was not reviewed in time",
                 "break_glass.review_due" => $"Break-glass for {Text("ticket_id")} was not reviewed in time",
-                "schedule.refused" => $"Schedule {Text("schedule")}: {Text("refused_in_a_row")} starts in a row were refused ({Text("reason")})",
-                "schedule.paused" => $"Schedule {Text("schedule")} of {Text("owner")} is paused: {Text("reason")}",
-                "source.refused" => $"Source {Text("source")}: commit {Text("commit")} of {Text("author")} was refused: {Text("problems")}",
+                "schedule.refused" => $"Schedule {Text("schedule")}: {Text("refused_in_a_row")} consecutive runs could not start ({Text("reason")})",
+                "schedule.paused" => $"Schedule {Text("schedule")} (owner: {Text("owner")}) is paused: {Text("reason")}",
+                "source.refused" => $"Repository {Text("source")}: commit {Text("commit")} by {Text("author")} was rejected: {Text("problems")}",
                 _ => Text("title") is { Length: > 0 } title ? title : EventType,
             };
         }

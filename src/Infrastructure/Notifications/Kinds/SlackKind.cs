@@ -48,8 +48,8 @@ public sealed class SlackKind : IConnectorKind
             json.WriteString("type", "plain_text");
             json.WriteString("text", notice.EventType.Split('.')[0] switch
             {
-                "approval" => "Sign in and decide",
-                "question" => "Sign in and answer",
+                "approval" => "Sign in to review",
+                "question" => "Sign in to answer",
                 _ => "Open",
             });
             json.WriteEndObject();
@@ -74,7 +74,7 @@ public sealed class SlackKind : IConnectorKind
     private static void Show(Utf8JsonWriter json, NoticeDetails details)
     {
         var reason = details.Reason.Length > 0 ? $": {Notice.Clean(details.Reason, MaxReason)}" : "";
-        Plain(json, $"Asked by {details.AskedBy}{reason}");
+        Plain(json, $"Requested by {details.AskedBy}{reason}");
         foreach (var step in details.Steps.Take(NoticeDetails.MostSteps))
         {
             Plain(json, Notice.Clean(step.Place, MaxReason));
@@ -82,7 +82,7 @@ public sealed class SlackKind : IConnectorKind
         }
 
         if (details.Steps.Length > NoticeDetails.MostSteps) Plain(json, $"and {details.Steps.Length - NoticeDetails.MostSteps} more steps");
-        if (details.Findings.Length > 0) Plain(json, "Found before. This is output of earlier steps, and the approval does not cover it:");
+        if (details.Findings.Length > 0) Plain(json, "Output of earlier steps (for context only, not covered by this approval):");
         foreach (var finding in details.Findings) Found(json, finding);
         // Shown by Slack in each reader's own time zone.
         var until = details.ExpiresAt.UtcDateTime;

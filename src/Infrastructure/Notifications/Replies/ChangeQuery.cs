@@ -37,7 +37,7 @@ internal static class ChangeQuery
         var fields = found[0];
         // ServiceNow ignores a query term that it cannot apply, and then returns any record.
         if (GetText(fields, "number") is not { } number)
-            return new(null, $"the answer of {connector.Name} has no field `number`; let the connector's account read it");
+            return new(null, $"the response from {connector.Name} has no `number` field. Grant the connector's account read access to it");
         return !number.Equals(ticket, StringComparison.OrdinalIgnoreCase)
             ? new(CreateMismatch(connector), null)
             : new(CreateRecord(connector, fields, fields.GetProperty("approval").GetString(), FindObstacle(fields)), null);
@@ -54,7 +54,7 @@ internal static class ChangeQuery
     };
 
     private static ChangeRecord CreateMismatch(ConnectorSettings connector) =>
-        ChangeRecord.None with { Obstacle = $"was not found: {connector.Name} returned a record with another number" };
+        ChangeRecord.None with { Obstacle = $"was not found: {connector.Name} returned a record with a different number" };
 
     private static ChangeRecord CreateRecord(ConnectorSettings connector, JsonElement fields, string? state, string? obstacle) => obstacle is null
         ? new(true, IsApproved(connector, state), ParseInstant(GetText(fields, connector.Window[0])), ParseEnd(GetText(fields, connector.Window[1])))

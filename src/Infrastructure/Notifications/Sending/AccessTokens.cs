@@ -69,7 +69,7 @@ internal sealed class AccessTokens(HttpClient http, TimeProvider time) : IDispos
 /// <summary>The identity provider gave no token.</summary>
 /// <param name="status">Its answer's status; null when the answer held no token.</param>
 internal sealed class AccessTokenException(int? status) : Exception(
-    status is null ? "the token endpoint's answer holds no token" : $"the token endpoint answered {status}")
+    status is null ? "the token endpoint's response does not contain a token" : $"the token endpoint returned {status}")
 {
     public int? Status { get; } = status;
 }

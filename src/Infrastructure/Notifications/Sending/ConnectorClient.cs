@@ -80,7 +80,7 @@ public sealed class ConnectorClient : IDisposable
                 using var answer = await Look(connector, search.Url, bound.Token);
                 if (!answer.IsSuccessStatusCode) return Judge(answer);
                 if (await RecordReader.Find(answer, search.Path, bound.Token) is not { } record)
-                    return new DeliveryOutcome(false, 404, $"there is no record {search.About}", MayRetry: false);
+                    return new DeliveryOutcome(false, 404, $"record {search.About} was not found", MayRetry: false);
                 request = request.For(record);
             }
 
@@ -103,13 +103,13 @@ public sealed class ConnectorClient : IDisposable
             return new DeliveryOutcome(
                 false,
                 null,
-                string.Create(CultureInfo.InvariantCulture, $"no answer within {limit.TotalSeconds:0.###} s"),
+                string.Create(CultureInfo.InvariantCulture, $"no response within {limit.TotalSeconds:0.###} s"),
                 MayRetry: true
             );
         }
         catch (JsonException)
         {
-            return new DeliveryOutcome(false, null, "the answer to a search is no JSON", MayRetry: true);
+            return new DeliveryOutcome(false, null, "the search response is not valid JSON", MayRetry: true);
         }
         catch (HttpRequestException e)
         {
@@ -120,7 +120,7 @@ public sealed class ConnectorClient : IDisposable
             return new DeliveryOutcome(
                 false,
                 null,
-                e is EgressRefusedException ? "egress refused: " + e.Message : "the connection broke",
+                e is EgressRefusedException ? "egress refused: " + e.Message : "the connection was lost",
                 e is not EgressRefusedException
             );
         }
@@ -136,13 +136,13 @@ public sealed class ConnectorClient : IDisposable
         {
             using var answer = await Look(connector, url, bound.Token);
             if (answer.StatusCode == HttpStatusCode.NotFound) return new(ChangeRecord.None, null);
-            if (!answer.IsSuccessStatusCode) return new(null, $"{connector.Name} answered {(int)answer.StatusCode}");
+            if (!answer.IsSuccessStatusCode) return new(null, $"{connector.Name} returned {(int)answer.StatusCode}");
             using var document = JsonDocument.Parse(await RecordReader.Read(answer, bound.Token));
             return ChangeQuery.Read(connector, ticket, document.RootElement);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return new(null, $"{connector.Name} did not answer within {_timeout.TotalSeconds:0.#} s");
+            return new(null, $"{connector.Name} did not respond within {_timeout.TotalSeconds:0.#} s");
         }
         catch (Exception e) when (e is HttpRequestException or IOException or SocketException or AuthenticationException)
         {
@@ -154,7 +154,7 @@ public sealed class ConnectorClient : IDisposable
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException)
         {
-            return new(null, $"the answer of {connector.Name} is no change record");
+            return new(null, $"the response from {connector.Name} is not a change record");
         }
     }
 

@@ -19,7 +19,7 @@ internal sealed class MailConnection(EgressGuard guard, Relay client, MailSettin
     private readonly DnsEndPoint _server = new(mail.Host, mail.Port);
 
     /// <summary>What is wrong when nothing more happens.</summary>
-    public string Fault { get; private set; } = "the server does not answer";
+    public string Fault { get; private set; } = "the mail server did not respond";
 
     /// <summary>Whether the server is ready for the login.</summary>
     public bool IsOpen { get; private set; }
@@ -28,12 +28,12 @@ internal sealed class MailConnection(EgressGuard guard, Relay client, MailSettin
     {
         if (mail is { Tls: true, Port: ImplicitTls })
         {
-            Fault = "the server does not answer TLS";
+            Fault = "the mail server did not complete the TLS handshake";
             await Connect(await guard.Connect(_server, cancellationToken), SecureSocketOptions.SslOnConnect, cancellationToken);
             return;
         }
 
-        Fault = "the server sends no greeting";
+        Fault = "the mail server did not send a greeting";
         var stream = await guard.Connect(_server, cancellationToken);
         if (mail.Tls && !await Greets(stream, Silence, cancellationToken))
         {
@@ -44,7 +44,7 @@ internal sealed class MailConnection(EgressGuard guard, Relay client, MailSettin
         }
 
         await Greets(stream, Timeout.InfiniteTimeSpan, cancellationToken);
-        Fault = mail.Tls ? "the server does not answer STARTTLS" : "the server does not answer";
+        Fault = mail.Tls ? "the mail server did not respond to STARTTLS" : "the mail server did not respond";
         await Connect(stream, mail.Tls ? SecureSocketOptions.StartTls : SecureSocketOptions.None, cancellationToken);
     }
 
@@ -52,7 +52,7 @@ internal sealed class MailConnection(EgressGuard guard, Relay client, MailSettin
     private async Task Connect(Stream stream, SecureSocketOptions security, CancellationToken cancellationToken)
     {
         await client.ConnectAsync(stream, mail.Host, mail.Port, security, cancellationToken);
-        (IsOpen, Fault) = (true, "the server does not answer the login");
+        (IsOpen, Fault) = (true, "the mail server did not respond to the login");
     }
 
     /// <summary>Whether the server speaks TLS from the first byte; the connection is open then.</summary>

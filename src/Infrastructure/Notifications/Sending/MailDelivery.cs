@@ -52,7 +52,7 @@ internal sealed class MailDelivery(EgressGuard guard, AccessTokens tokens, TimeP
             };
             var status = (int)e.StatusCode;
             var isLater = status is >= 400 and < 500;
-            return new(false, status, $"the server refuses {what}: {SmtpText.Of(status, e.Message)}", isLater) { IsDeferred = isLater };
+            return new(false, status, $"the mail server rejected {what}: {SmtpText.Of(status, e.Message)}", isLater) { IsDeferred = isLater };
         }
         catch (SocketException e)
         {
@@ -60,7 +60,7 @@ internal sealed class MailDelivery(EgressGuard guard, AccessTokens tokens, TimeP
         }
         catch (Exception e) when (e is ProtocolException or (IOException and not EgressRefusedException))
         {
-            return new(false, null, "the connection broke", MayRetry: true);
+            return new(false, null, "the connection was lost", MayRetry: true);
         }
     }
 
@@ -90,12 +90,12 @@ internal sealed class MailDelivery(EgressGuard guard, AccessTokens tokens, TimeP
         {
             // A token may have been withdrawn before its end: the next attempt takes another.
             if (application is not null) tokens.Forget(application);
-            return new(false, null, "the server refuses the login: " + SmtpText.Of(e.Message), MayRetry: application is not null);
+            return new(false, null, "the mail server rejected the login: " + SmtpText.Of(e.Message), MayRetry: application is not null);
         }
         catch (NotSupportedException)
         {
-            var lacks = connection.IsOpen ? $"no login by {(application is null ? "password" : "XOAUTH2")}" : "no TLS";
-            return new(false, null, $"the server offers {lacks}", MayRetry: false);
+            var lacks = connection.IsOpen ? $"{(application is null ? "password" : "XOAUTH2")} authentication" : "TLS";
+            return new(false, null, $"the mail server does not support {lacks}", MayRetry: false);
         }
         catch (Exception e) when (IsOver(e) && bound.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
@@ -104,7 +104,7 @@ internal sealed class MailDelivery(EgressGuard guard, AccessTokens tokens, TimeP
         catch (SslHandshakeException e)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var reason = client.Untrusted ?? "TLS failed: " + SmtpText.Of(e.InnerException?.Message ?? "the server does not speak it");
+            var reason = client.Untrusted ?? "TLS failed: " + SmtpText.Of(e.InnerException?.Message ?? "the mail server does not support it");
             return new(false, null, reason, MayRetry: true);
         }
     }

@@ -33,13 +33,13 @@ internal sealed class Relay : SmtpClient
     /// <summary>How the attempt ended, when the server took all commands.</summary>
     public DeliveryOutcome Ended()
     {
-        var refused = _refused.Count == 0 ? null : "refused for " + string.Join(", ", _refused);
+        var refused = _refused.Count == 0 ? null : "rejected for " + string.Join(", ", _refused);
         var next = new MailProgress([.. _later.Select(l => l[..l.IndexOf(' ', StringComparison.Ordinal)])], [.. _refused])
         {
             HasArrived = _progress.HasArrived || _later.Count + _refused.Count - _progress.Refused.Length < Left.Length,
         };
         if (_later.Count == 0) return new(next.HasArrived, next.HasArrived ? (int)SmtpStatusCode.Ok : _status, refused, MayRetry: false);
-        var later = "to be tried again for " + string.Join(", ", _later);
+        var later = "will retry for " + string.Join(", ", _later);
         return new(false, _status, refused is null ? later : $"{later}; {refused}", MayRetry: true) { IsDeferred = true, Progress = next.ToJson() };
     }
 
@@ -57,10 +57,10 @@ internal sealed class Relay : SmtpClient
     private static string? Problem(string host, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         if (errors == SslPolicyErrors.None) return null;
-        if (certificate is null) return "the server shows no certificate";
+        if (certificate is null) return "the mail server did not present a certificate";
         var faults = chain?.ChainStatus.Select(s => s.StatusInformation.Trim().TrimEnd('.')).Where(s => s.Length > 0) ?? [];
-        var reason = errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) ? $"it is not for {host}"
-            : faults.FirstOrDefault() ?? "nobody whom this host trusts has signed it";
+        var reason = errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) ? $"it is not valid for {host}"
+            : faults.FirstOrDefault() ?? "it is not signed by a trusted CA";
         return $"the server's certificate ({certificate.Subject}) is not trusted: {reason}";
     }
 }

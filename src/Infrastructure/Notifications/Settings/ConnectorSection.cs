@@ -39,7 +39,7 @@ public static class ConnectorSection
 
         return found.Count <= MostConnectors
             ? found.ToImmutable()
-            : throw new ConnectorSettingException("Connectors", $"has {found.Count} connectors; at most {MostConnectors} are possible");
+            : throw new ConnectorSettingException("Connectors", $"has {found.Count} connectors; the maximum is {MostConnectors}");
     }
 
     private static ConnectorSettings ReadOne(IConfigurationSection section, ImmutableArray<string> allEvents, Func<string, string?> variable)
@@ -47,14 +47,14 @@ public static class ConnectorSection
         foreach (var child in section.GetChildren())
         {
             if (!ConnectorFields.Has(child.Key)) throw Wrong(
-                section, child.Key, $"is no field of a connector; there are {string.Join(", ", ConnectorFields.All.Select(f => f.Name))}");
+                section, child.Key, $"is not a connector field. Valid fields: {string.Join(", ", ConnectorFields.All.Select(f => f.Name))}");
         }
 
         var type = (section["type"] ?? "").Trim().ToLowerInvariant().Replace('-', '_');
         if (ConnectorKinds.Find(type) is null) throw Wrong(section, "type", $"must be one of {string.Join(", ", ConnectorKinds.Types)}");
         var (assurance, replies) = (Flag(section, "assurance", false), Flag(section, "replies", false));
-        var kind = ConnectorKinds.Find(type, replies) ?? throw Wrong(section, "replies", "is for jira, servicenow and pagerduty");
-        if (assurance && replies) throw Wrong(section, "assurance", "and replies exclude each other: a provider gets events of its own");
+        var kind = ConnectorKinds.Find(type, replies) ?? throw Wrong(section, "replies", "is supported only for jira, servicenow and pagerduty");
+        if (assurance && replies) throw Wrong(section, "assurance", "cannot be combined with replies: an assurance provider receives its own events");
         var client = Client(section, kind, variable);
         var mail = type == "email" ? MailSection.Read(section, name => Secret(section, name, variable), client is not null) : null;
         var connector = new ConnectorSettings
@@ -83,13 +83,13 @@ public static class ConnectorSection
             Assurance = assurance,
             Details = Flag(section, "details", false),
         };
-        return kind.Missing(connector) is { } field ? throw Wrong(section, field, $"is needed for {type}") : connector;
+        return kind.Missing(connector) is { } field ? throw Wrong(section, field, $"is required for {type}") : connector;
     }
 
     private static bool IsForChanges(IConfigurationSection section, string type, bool replies) =>
         Flag(section, "changes", false) && (replies && type is "servicenow" or "jira"
             ? true
-            : throw Wrong(section, "changes", "is for jira and servicenow with replies"));
+            : throw Wrong(section, "changes", "is supported only for jira and servicenow with replies enabled"));
 
     private static ImmutableArray<string> Texts(IConfigurationSection section, string name) =>
         [.. section.GetSection(name).GetChildren().Select(c => (c.Value ?? "").Trim())];
@@ -100,7 +100,7 @@ public static class ConnectorSection
         if (fields.IsEmpty && type == "servicenow") return ["start_date", "end_date"];
         return fields.IsEmpty && !Flag(section, "changes", false) ? []
             : fields.Length == 2 && fields.All(ReplyText.IsId) ? fields
-            : throw Wrong(section, "window", "must name two fields: those with the begin and the end of a change's window");
+            : throw Wrong(section, "window", "must list two fields: the start and the end of the change window");
     }
 
     private static ImmutableArray<string> Events(
@@ -109,7 +109,7 @@ public static class ConnectorSection
         ImmutableArray<string> named = [.. section.GetSection("events").GetChildren().Select(e => (e.Value ?? "").Trim())];
         foreach (var name in named)
         {
-            if (!all.Contains(name)) throw Wrong(section, "events", $"names '{name}'; there are {string.Join(", ", all)}");
+            if (!all.Contains(name)) throw Wrong(section, "events", $"has the unknown value '{name}'. Valid values: {string.Join(", ", all)}");
         }
 
         return named.IsEmpty && !assurance ? kind.Events is { } own ? [.. own.Where(all.Contains)] : all : named;
@@ -118,10 +118,10 @@ public static class ConnectorSection
     private static Uri Url(IConfigurationSection section, IConnectorKind kind, Func<string, string?> variable)
     {
         var text = section["url"] is { Length: > 0 } url ? url : Secret(section, "url_env", variable) ?? kind.DefaultUrl;
-        if (text is null) throw Wrong(section, "url", "or url_env is needed");
+        if (text is null) throw Wrong(section, "url", "or url_env is required");
         if (!Uri.TryCreate(text, UriKind.Absolute, out var uri) || uri.Scheme is not ("https" or "http") || uri.Host.Length == 0)
-            throw Wrong(section, "url", "must be an https or http address");
-        return uri.UserInfo.Length == 0 ? uri : throw Wrong(section, "url", "must not hold a user or password; use authorization_env");
+            throw Wrong(section, "url", "must be an https or http URL");
+        return uri.UserInfo.Length == 0 ? uri : throw Wrong(section, "url", "must not contain a username or password; use authorization_env");
     }
 
     private static ClientCredentials? Client(IConfigurationSection section, IConnectorKind kind, Func<string, string?> variable)
@@ -132,11 +132,11 @@ public static class ConnectorSection
             : string.IsNullOrWhiteSpace(section[field]) && string.IsNullOrWhiteSpace(section[ConnectorFields.FileOf(field)]);
         if (fields.All(IsMissing)) return null;
         if (Array.Find(fields, IsMissing) is { } missing) throw Wrong(
-            section, missing, $"is needed: {string.Join(", ", fields)} come together");
+            section, missing, $"is required: {string.Join(", ", fields)} must be set together");
         if (!Uri.TryCreate(section["token_url"], UriKind.Absolute, out var url) || url.Scheme is not "https" && !url.IsLoopback) throw Wrong(
-            section, "token_url", "must be an https address");
+            section, "token_url", "must be an https URL");
         var scope = section["scope"] is { Length: > 0 } given ? given.Trim() : kind.DefaultScope
-            ?? throw Wrong(section, "scope", "is needed: what the token is to be good for");
+            ?? throw Wrong(section, "scope", "is required: specify the OAuth scope of the token");
         return new ClientCredentials(url, id!, Secret(section, "client_secret_env", variable)!, scope);
     }
 
@@ -158,7 +158,7 @@ public static class ConnectorSection
         string[] own = ["host", "content-length", "content-type", "transfer-encoding", "connection", "authorization"];
         return name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_') && !own.Contains(name.ToLowerInvariant())
             ? name
-            : throw Wrong(section, field, "is no header that may be set here; credentials come from token_env, authorization_env or api_key_env");
+            : throw Wrong(section, field, "is not an allowed header. For credentials, use token_env, authorization_env or api_key_env");
     }
 
     private static string? Secret(IConfigurationSection section, string field, Func<string, string?> variable)
@@ -167,22 +167,22 @@ public static class ConnectorSection
         if (section[fileField] is { Length: > 0 } path)
         {
             return section[field] is { Length: > 0 }
-                ? throw Wrong(section, fileField, $"and {field} exclude each other")
+                ? throw Wrong(section, fileField, $"cannot be combined with {field}")
                 : Content(section, fileField, path);
         }
 
         if (section[field] is not { Length: > 0 } name) return null;
         var value = variable(name);
         if (string.IsNullOrWhiteSpace(value))
-            throw Wrong(section, field, $"names the environment variable {name}, which is not set");
+            throw Wrong(section, field, $"refers to the environment variable {name}, which is not set");
         return value.Any(char.IsControl)
-            ? throw Wrong(section, field, $"names the environment variable {name}, whose value holds control characters")
+            ? throw Wrong(section, field, $"refers to the environment variable {name}, whose value contains control characters")
             : value.Trim();
     }
 
     private static string Content(IConfigurationSection section, string field, string path)
     {
-        if (!Path.IsPathFullyQualified(path)) throw Wrong(section, field, "must be a whole path");
+        if (!Path.IsPathFullyQualified(path)) throw Wrong(section, field, "must be an absolute path");
         try
         {
             using var file = File.OpenRead(path);
@@ -191,11 +191,11 @@ public static class ConnectorSection
             var value = System.Text.Encoding.UTF8.GetString(bytes, 0, length).Trim();
             return length <= LargestSecret && value.Length > 0 && !value.Any(char.IsControl)
                 ? value
-                : throw Wrong(section, field, $"names the file {path}, which must hold one line");
+                : throw Wrong(section, field, $"refers to the file {path}, which must contain a single line");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw Wrong(section, field, $"names the file {path}, which cannot be read");
+            throw Wrong(section, field, $"refers to the file {path}, which cannot be read");
         }
     }
 

@@ -73,7 +73,7 @@ public sealed record ConnectorSettings
     public string? From { get; init; }
 
     /// <summary>What its type makes of events.</summary>
-    public IConnectorKind Kind => ConnectorKinds.Find(Type, Replies) ?? throw new InvalidOperationException($"{this} has no kind");
+    public IConnectorKind Kind => ConnectorKinds.Find(Type, Replies) ?? throw new InvalidOperationException($"{this} has no connector type");
 
     /// <summary>Whether messages about approvals show commands and hosts.</summary>
     public bool Details { get; init; }

@@ -23,13 +23,14 @@ internal static class MailSection
             : tls ? "587"
             : "25";
         if (!ushort.TryParse(port, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number == 0)
-            throw ConnectorSection.Wrong(section, "port", "must be a port");
+            throw ConnectorSection.Wrong(section, "port", "must be a port number");
         var (user, password) = (secret("username_env"), secret("password_env"));
-        if (hasTokens && password is not null) throw ConnectorSection.Wrong(section, "password_env", "and token_url exclude each other");
+        if (hasTokens && password is not null) throw ConnectorSection.Wrong(section, "password_env", "cannot be combined with token_url");
         if (!hasTokens && user is null != password is null)
-            throw ConnectorSection.Wrong(section, user is null ? "username_env" : "password_env", "is needed: user and password come together");
+            throw ConnectorSection.Wrong(section, user is null ? "username_env" : "password_env",
+                "is required: user and password must be set together");
         if ((user is not null || hasTokens) && !tls)
-            throw ConnectorSection.Wrong(section, "tls", "must be true: neither a password nor a token is sent in the clear");
+            throw ConnectorSection.Wrong(section, "tls", "must be true: passwords and tokens are never sent unencrypted");
         ImmutableArray<string> to =
         [
             .. section.GetSection("to").GetChildren().Select(c => Mailbox(section, "to", c.Value)),
@@ -39,7 +40,7 @@ internal static class MailSection
             throw ConnectorSection.Wrong(section, "to", $"must be a list of 1 to {MostRecipients} addresses");
         var hello = section["helo"] is { Length: > 0 } name ? name.Trim() : null;
         if (hello is not null && Uri.CheckHostName(hello) != UriHostNameType.Dns) throw ConnectorSection.Wrong(
-            section, "helo", "must be a full host name such as cavra.example.org");
+            section, "helo", "must be a fully qualified host name such as cavra.example.org");
         return new(host, number, tls, user, password, Mailbox(section, "from", section["from"]), to, hello);
     }
 

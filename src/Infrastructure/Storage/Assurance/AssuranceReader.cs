@@ -143,7 +143,7 @@ internal sealed class AssuranceReader(DatabaseReads database) : IAssuranceReader
         if (filter.OfHealth) conditions.Add("health_id IS NOT NULL");
         foreach (var (column, text) in filter.Fields)
         {
-            if (!EvidenceFilter.Columns.Contains(column)) throw new ArgumentException($"rows are not found by {column}", nameof(filter));
+            if (!EvidenceFilter.Columns.Contains(column)) throw new ArgumentException($"rows cannot be looked up by {column}", nameof(filter));
             Add(column + " = {0}", text);
         }
 

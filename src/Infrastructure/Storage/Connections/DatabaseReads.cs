@@ -43,7 +43,7 @@ internal sealed class DatabaseReads(StorageConnections connections) : IDisposabl
     {
         var share = _shares.GetOrAdd(tenant.Value, _ => new(Math.Max(1, connections.Options.ReadConnections / 2)));
         if (!await share.WaitAsync(connections.Options.CommandTimeout, cancellationToken))
-            throw new StoreUnavailableException("The tenant's reads take all of its connections.");
+            throw new StoreUnavailableException("All of the tenant's database read connections are in use.");
         try
         {
             return await RepeatableAsync(connections.Reads, async () =>
@@ -124,7 +124,8 @@ internal sealed class DatabaseReads(StorageConnections connections) : IDisposabl
     // Not in the pool, which gives a waiter up after seconds as if the server were away.
     private async Task<T> InTurnAsync<T>(Func<Task<T>> work, CancellationToken cancellationToken)
     {
-        if (!await _turns.WaitAsync(LongestTurn, cancellationToken)) throw new StoreUnavailableException("Too much waits for the database.");
+        if (!await _turns.WaitAsync(LongestTurn, cancellationToken)) throw new StoreUnavailableException(
+            "Too many requests are waiting for the database.");
         try
         {
             return await work();
@@ -196,7 +197,7 @@ internal sealed class DatabaseReads(StorageConnections connections) : IDisposabl
             when (e is not OperationCanceledException && DatabaseFaults.IsDatabase(e) && DatabaseFaults.Of(e) is not DatabaseFault.Rejected)
         {
             connections.Writes.Note(e);
-            throw new StoreUnavailableException($"The database cannot be reached or refuses the work for now: {connections.Place}.", e);
+            throw new StoreUnavailableException($"The database cannot be reached or is temporarily rejecting requests: {connections.Place}.", e);
         }
     }
 }

@@ -45,9 +45,9 @@ internal sealed class HostLock : IAsyncDisposable
             if (time.GetElapsedTime(started) > Patience)
                 throw new StorageStartException(
                     "database_in_use",
-                    $"Another Cavra host works on this database ({DatabasePlace.Of(connectionString)}), and the two would not find each other. "
-                    + "Stop it, give this one a database of its own (CAVRA_DATABASE), or let them be one cluster: the same "
-                    + "CAVRA_CLUSTER__MEMBERSHIP and CAVRA_CLUSTER__ID for both.");
+                    $"Another Cavra server is using this database ({DatabasePlace.Of(connectionString)}) and is not in the same cluster. Stop it, "
+                        + "give this server its own database (CAVRA_DATABASE), or form one cluster by setting the same CAVRA_CLUSTER__MEMBERSHIP "
+                        + "and CAVRA_CLUSTER__ID on both.");
             await Task.Delay(RetryInterval, time, cancellationToken);
         }
         held._watch = held.KeepAsync(held._stop.Token);

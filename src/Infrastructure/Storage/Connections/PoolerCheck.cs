@@ -38,8 +38,9 @@ internal static class PoolerCheck
 
     private static StorageStartException Refused(string connectionString, Exception? cause = null) => new(
         "database_pooler_unsuitable",
-        $"A connection pooler answers at {DatabasePlace.Of(connectionString)}, and it gives each transaction another server connection. "
-        + "Connect to PostgreSQL itself, or set the pooler to sessions (PgBouncer: pool_mode = session). This program keeps a small pool of its own.",
+        $"A connection pooler at {DatabasePlace.Of(connectionString)} uses a different server connection for each transaction, which Cavra does not "
+            + "support. Connect directly to PostgreSQL, or use session pooling (PgBouncer: pool_mode = session). Cavra has its own small connection "
+            + "pool.",
         cause);
 
     private static async Task<int> ServerProcessAsync(NpgsqlConnection connection, CancellationToken cancellationToken)

@@ -59,7 +59,7 @@ internal sealed class StallDetector(StorageConnections connections) : IDisposabl
         _ => IsTimeout(error.InnerException),
     };
 
-    private StoreUnavailableException CreateError() => new($"The database server does not answer: {connections.Place}.");
+    private StoreUnavailableException CreateError() => new($"The database server is not responding: {connections.Place}.");
 
     private void StartProbe()
     {

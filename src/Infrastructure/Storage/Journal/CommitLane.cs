@@ -133,7 +133,8 @@ internal sealed class CommitLane
         Fail(
             pending,
             new InvalidOperationException(
-                $"The database refuses the commit of session {pending.Commit.Session} after {pending.Commit.ExpectedSeq}: {error.MessageText} ({error.SqlState}).",
+                $"The database rejected the commit for run {pending.Commit.Session} after {pending.Commit.ExpectedSeq}: {error.MessageText} "
+                    + $"({error.SqlState}).",
                 error
             )
         );

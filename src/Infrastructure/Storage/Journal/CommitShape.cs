@@ -13,14 +13,14 @@ internal static class CommitShape
         var expected = commit.ExpectedSeq;
         foreach (var stored in commit.Events)
         {
-            if (stored.SessionId != commit.Session) throw Broken(commit, $"an event of session {stored.SessionId}");
-            if (stored.EventId != ++expected) throw Broken(commit, $"event {stored.EventId} where {expected} belongs");
+            if (stored.SessionId != commit.Session) throw Broken(commit, $"an event from run {stored.SessionId}");
+            if (stored.EventId != ++expected) throw Broken(commit, $"event {stored.EventId} where {expected} is expected");
             if (stored.Hash.IsDefault || stored.Hash.Length != EventChain.HashBytes) throw Broken(commit, $"event {stored.EventId} without a hash");
             if (!IsClean(stored.Payload) || !IsClean(stored.Actor) || !IsClean(stored.WorkerId) || !IsClean(stored.TraceId))
-                throw Broken(commit, $"event {stored.EventId} with a NUL or half a surrogate pair");
+                throw Broken(commit, $"event {stored.EventId} with a NUL or an unpaired surrogate");
         }
         if (commit.ExpectedSeq == 0 && (commit.Row.Static is null || commit.Plan is null || commit.Events.IsEmpty))
-            throw Broken(commit, "a create without static row, plan or events");
+            throw Broken(commit, "a create operation without a static row, plan or events");
         RequireCleanRows(commit);
     }
 
@@ -47,7 +47,7 @@ internal static class CommitShape
         foreach (var assignment in commit.Assignments) fine &= IsClean(assignment.FailureReason) && IsClean(assignment.WorkerId.Value);
         foreach (var notice in commit.Outbox) fine &= IsClean(notice.Key) && IsClean(notice.PayloadJson);
         fine &= AreClean(commit.Audit);
-        if (!fine) throw Broken(commit, "a NUL or half a surrogate pair in a row");
+        if (!fine) throw Broken(commit, "a NUL or an unpaired surrogate in a row");
     }
 
     private static bool AreClean(ImmutableArray<AuditEntry> entries)
@@ -61,5 +61,5 @@ internal static class CommitShape
     }
 
     private static ArgumentException Broken(SessionCommit commit, string what)
-        => new($"Commit of session {commit.Session} after {commit.ExpectedSeq} has {what}.", nameof(commit));
+        => new($"The commit for run {commit.Session} after {commit.ExpectedSeq} has {what}.", nameof(commit));
 }

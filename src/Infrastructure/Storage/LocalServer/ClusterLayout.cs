@@ -50,7 +50,7 @@ internal sealed record ClusterLayout(string Home, string SocketDirectory, string
             {
                 // A fresh name each time: after the data directory was deleted, the old files must not come back.
                 home = Path.Combine(FallbackRoot, Guid.NewGuid().ToString("N"));
-                note = $"{dataDirectory} cannot be entered by the user {identity.UserName}, who runs PostgreSQL; its files are in {home}.";
+                note = $"{dataDirectory} is not accessible to the PostgreSQL user {identity.UserName}, so the database files are in {home}.";
             }
         }
         if (home.StartsWith(FallbackRoot, StringComparison.Ordinal)) MakePassable(FallbackRoot);
@@ -75,14 +75,14 @@ internal sealed record ClusterLayout(string Home, string SocketDirectory, string
 
     private static StorageStartException FilesMissing(string dataDirectory, string home) => new(
         "database_files_missing",
-        $"The database of {dataDirectory} was in {home}, which does not exist. Put that folder back from its backup. "
-        + $"To begin with an empty database instead, delete {Path.Combine(dataDirectory, DatabasePlace.NoteFile)}.");
+        $"The database for {dataDirectory} was in {home}, which does not exist. Restore that directory from a backup. To start with an empty "
+            + $"database instead, delete {Path.Combine(dataDirectory, DatabasePlace.NoteFile)}.");
 
     private static StorageStartException OfAnother(string dataDirectory, string home, string owner) => new(
         "database_of_another_directory",
-        $"{dataDirectory} notes the database in {home}, which belongs to {owner}: a copy does not use the database of its original. "
-        + $"If that directory is gone for good, write {dataDirectory} into {Path.Combine(home, DatabasePlace.OwnerFile)} to use the database here. "
-        + $"To begin with an empty database instead, delete {Path.Combine(dataDirectory, DatabasePlace.NoteFile)}.");
+        $"{dataDirectory} refers to the database in {home}, which belongs to {owner}. A copied data directory cannot use the original's database. If "
+            + $"the original no longer exists, write {dataDirectory} into {Path.Combine(home, DatabasePlace.OwnerFile)} to use the database here. To "
+            + $"start with an empty database instead, delete {Path.Combine(dataDirectory, DatabasePlace.NoteFile)}.");
 
     internal static string ChooseSocketDirectory(string home, string? runtimeDirectory)
     {

@@ -110,7 +110,7 @@ internal sealed class PostmasterControl(
                 "--data-checksums", "--auth-local=peer", "--auth-host=reject"),
             options.StartTimeout, endsWithThisProcess: true, cancellationToken);
         if (!made.Succeeded)
-            throw new StorageStartException("server_init_failed", $"initdb could not make a cluster in {layout.Home}: {made.Output}");
+            throw new StorageStartException("server_init_failed", $"initdb could not create a database cluster in {layout.Home}: {made.Output}");
         Directory.Move(draft, layout.DataDirectory);
     }
 

@@ -4,23 +4,24 @@ namespace Cavra.Actors.Storage.LocalServer;
 
 internal static partial class PrivateClusterLog
 {
-    [LoggerMessage(3100, LogLevel.Information, "Making a private PostgreSQL {Major} in {Home}")]
+    [LoggerMessage(3100, LogLevel.Information, "Creating a private PostgreSQL {Major} database in {Home}")]
     internal static partial void Making(this ILogger logger, int major, string home);
 
-    [LoggerMessage(3101, LogLevel.Information, "Private PostgreSQL runs: process {ProcessId}, socket {SocketDirectory}, files {Home}")]
+    [LoggerMessage(3101, LogLevel.Information, "Private PostgreSQL is running: process {ProcessId}, socket {SocketDirectory}, files {Home}")]
     internal static partial void Started(this ILogger logger, int processId, string socketDirectory, string home);
 
-    [LoggerMessage(3102, LogLevel.Information, "Private PostgreSQL was still running: process {ProcessId}, socket {SocketDirectory}; taken over")]
+    [LoggerMessage(3102, LogLevel.Information,
+        "Reusing the private PostgreSQL that was still running: process {ProcessId}, socket {SocketDirectory}")]
     internal static partial void Adopted(this ILogger logger, int processId, string socketDirectory);
 
     [LoggerMessage(
         3103,
         LogLevel.Warning,
-        "Private PostgreSQL (process {ProcessId}) ended without being asked; starting it again, attempt {Attempt}"
+        "Private PostgreSQL (process {ProcessId}) exited unexpectedly; restarting it, attempt {Attempt}"
     )]
     internal static partial void Died(this ILogger logger, int processId, int attempt);
 
-    [LoggerMessage(3104, LogLevel.Error, "Private PostgreSQL does not start again: {Reason}")]
+    [LoggerMessage(3104, LogLevel.Error, "Private PostgreSQL failed to restart: {Reason}")]
     internal static partial void RestartFailed(this ILogger logger, string reason);
 
     [LoggerMessage(3105, LogLevel.Information, "Private PostgreSQL stopped")]
@@ -29,15 +30,16 @@ internal static partial class PrivateClusterLog
     [LoggerMessage(3106, LogLevel.Warning, "{Note}")]
     internal static partial void PlaceChosen(this ILogger logger, string note);
 
-    [LoggerMessage(3107, LogLevel.Warning, "Processes {ProcessIds} of an earlier private PostgreSQL outlived it; ended")]
+    [LoggerMessage(3107, LogLevel.Warning, "Terminated processes {ProcessIds} left over from an earlier private PostgreSQL")]
     internal static partial void OrphansEnded(this ILogger logger, string processIds);
 
-    [LoggerMessage(3108, LogLevel.Warning, "Private PostgreSQL did not stop in time; stopped at once, it recovers at the next start")]
+    [LoggerMessage(3108, LogLevel.Warning,
+        "Private PostgreSQL did not stop in time and was shut down immediately. It will recover at the next startup")]
     internal static partial void StoppedHard(this ILogger logger);
 
-    [LoggerMessage(5630, LogLevel.Warning, "The log of the private PostgreSQL cannot be shortened and grows: {Reason}")]
+    [LoggerMessage(5630, LogLevel.Warning, "Cannot truncate the private PostgreSQL log, so it will keep growing: {Reason}")]
     internal static partial void LogUnbounded(this ILogger logger, string reason);
 
-    [LoggerMessage(3109, LogLevel.Warning, "Runbook steps get no socket for triage at {Path}: {Reason}")]
+    [LoggerMessage(3109, LogLevel.Warning, "Cannot create the triage socket for runbook steps at {Path}: {Reason}")]
     internal static partial void NoTriageDoor(this ILogger logger, string path, string reason);
 }

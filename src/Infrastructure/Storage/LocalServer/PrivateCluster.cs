@@ -137,7 +137,7 @@ public sealed class PrivateCluster : IAsyncDisposable
         {
             throw new StorageStartException(
                 "data_directory_in_use",
-                $"Another Cavra host uses {Path.GetFullPath(dataDirectory)}. Stop it (cavra down) or choose another CAVRA_DATA.",
+                $"Another Cavra server is using {Path.GetFullPath(dataDirectory)}. Stop it (cavra down) or choose another CAVRA_DATA.",
                 e
             );
         }

@@ -37,18 +37,20 @@ internal sealed record ServerBinaries(string Directory, int Major)
         if (found.Count == 0)
             throw new StorageStartException(
                 "server_missing",
-                $"No PostgreSQL server programs {place}. Install the Debian package postgresql-15 (apt-get install postgresql-15), or set CAVRA_DATABASE to a running server."
+                $"No PostgreSQL server binaries found {place}. Install the Debian package postgresql-15 (apt-get install postgresql-15), or set "
+                    + "CAVRA_DATABASE to a running server."
             );
         if (requiredMajor is { } major)
             return found.FirstOrDefault(b => b.Major == major)
                 ?? throw new StorageStartException(
                     "server_version_differs",
-                    $"The data directory was made by PostgreSQL {major}, but only {Versions(found)} is installed. Install the Debian package postgresql-{major}."
+                    $"The data directory was created by PostgreSQL {major}, but only {Versions(found)} is installed. Install the Debian package "
+                        + $"postgresql-{major}."
                 );
         var newest = found.MaxBy(b => b.Major)!;
         return newest.Major >= OldestMajor ? newest : throw new StorageStartException(
             "server_too_old",
-            $"PostgreSQL {OldestMajor} or newer is needed, but only {Versions(found)} is installed. Install the Debian package postgresql-15.");
+            $"PostgreSQL {OldestMajor} or newer is required, but only {Versions(found)} is installed. Install the Debian package postgresql-15.");
     }
 
     private static async Task<ServerBinaries?> ProbeAsync(string directory, CancellationToken cancellationToken)

@@ -56,7 +56,7 @@ internal static class ServerCommand
         {
             Kill(process);
             cancellationToken.ThrowIfCancellationRequested();
-            return new(-1, $"no end after {timeout.TotalSeconds:0} s");
+            return new(-1, $"timed out after {timeout.TotalSeconds:0} s");
         }
     }
 

@@ -26,7 +26,8 @@ internal sealed record ServerIdentity(string UserName, int? UserId, int? GroupId
         }
         throw new StorageStartException(
             "server_user_missing",
-            "PostgreSQL does not run as root and there is neither a user 'postgres' nor 'nobody'. Install postgresql-15, or start as an ordinary user."
+            "PostgreSQL cannot run as root, and neither the user 'postgres' nor 'nobody' exists. Install postgresql-15, or start Cavra as a regular "
+                + "user."
         );
     }
 
@@ -42,7 +43,7 @@ internal sealed record ServerIdentity(string UserName, int? UserId, int? GroupId
             return [su, UserName, "-s", "/bin/sh", "-c", ShellQuoting.FormatCommand(argv)];
         throw new StorageStartException(
             "server_user_missing",
-            "Started as root, and none of setpriv, runuser and su is there to run PostgreSQL as another user. Install util-linux."
+            "Cavra was started as root and needs setpriv, runuser or su to run PostgreSQL as another user. Install util-linux."
         );
     }
 
@@ -56,13 +57,13 @@ internal sealed record ServerIdentity(string UserName, int? UserId, int? GroupId
         IReadOnlyList<string> owner = IsOther ? ["-o", $"{UserId}", "-g", $"{GroupId}"] : [];
         var made = await ServerCommand.RunAsync(["install", "-d", "-m", "0700", .. owner, directory], ShortCommand, cancellationToken);
         if (!made.Succeeded)
-            throw new StorageStartException("data_directory_unusable", $"Cannot make {directory} for the user {UserName}: {made.Output}");
+            throw new StorageStartException("data_directory_unusable", $"Cannot create {directory} for the user {UserName}: {made.Output}");
         // A directory in a place open to all may be somebody else's trap: a symbolic link or a foreign owner.
         var stat = await ServerCommand.RunAsync(["stat", "-c", "%F|%U|%a", directory], ShortCommand, cancellationToken);
         if (stat.Output != $"directory|{UserName}|700")
             throw new StorageStartException(
                 "data_directory_unusable",
-                $"{directory} must be a directory of {UserName} with mode 0700, but is '{stat.Output}'. Remove it or correct it."
+                $"{directory} must be a directory owned by {UserName} with mode 0700, but is '{stat.Output}'. Remove it or correct it."
             );
     }
 

@@ -56,7 +56,7 @@ internal sealed class NotificationLog(DatabaseReads database, TimeSpan keysLifet
             ? null
             : new KeptAnswer(new IdempotencyRecord(mark.Key, mark.Route, mark.BodyDigest, 200, null, null, answer(after), null), now - keysLifetime);
         var outcome = await _write.RunAsync(tenant.Value, Revive, [tenant.Value, id, now.UtcDateTime], [audit], kept: kept);
-        if (outcome == AppendOutcome.Unavailable) throw new StoreUnavailableException("The database did not take the change.");
+        if (outcome == AppendOutcome.Unavailable) throw new StoreUnavailableException("Could not save the change to the database.");
         return outcome == AppendOutcome.Committed ? after : null;
     }
 

@@ -264,6 +264,7 @@ internal sealed partial class RetentionStore(DatabaseReads database) : IRetentio
         {
             AppendOutcome.Committed => true,
             AppendOutcome.Conflict => false,
-            _ => throw new StoreUnavailableException("The database did not take the hold; whether it was stored is not known. Look, and try again."),
+            _ => throw new StoreUnavailableException(
+                "The database did not confirm the hold, so it may not have been saved. Check whether it was, and try again."),
         };
 }

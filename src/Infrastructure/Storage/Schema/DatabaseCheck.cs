@@ -45,7 +45,8 @@ internal static class DatabaseCheck
         if (server.Major < ServerBinaries.OldestMajor)
             throw new StorageStartException(
                 "server_too_old",
-                $"The database server is PostgreSQL {server}; {ServerBinaries.OldestMajor} or newer is needed. Upgrade it (Debian package postgresql-15)."
+                $"The database server is PostgreSQL {server}; {ServerBinaries.OldestMajor} or newer is required. Upgrade it (Debian package "
+                    + "postgresql-15)."
             );
     }
 
@@ -56,20 +57,21 @@ internal static class DatabaseCheck
         {
             PostgresException { SqlState: PostgresErrorCodes.InvalidCatalogName } => new(
                 "database_missing",
-                $"The server has no such database ({place}). Create it: createdb -O {connection.UserName} {connection.Database}",
+                $"The database does not exist ({place}). Create it: createdb -O {connection.UserName} {connection.Database}",
                 error
             ),
             PostgresException { SqlState: var state } when state.StartsWith("28", StringComparison.Ordinal) => new(
-                "database_login_refused", $"The server refuses the login ({place}). Check user and password in CAVRA_DATABASE.", error),
+                "database_login_refused",
+                    $"The database server rejected the login ({place}). Check the username and password in CAVRA_DATABASE.", error),
             PostgresException { SqlState: PostgresErrorCodes.InsufficientPrivilege } e => new(
                 "database_right_missing",
-                $"The login may not set up the schema: {e.MessageText} ({place}). It must own the database and may create roles (CREATEROLE).",
+                $"The database user cannot set up the schema: {e.MessageText} ({place}). It must own the database and have the CREATEROLE privilege.",
                 error
             ),
             PostgresException { SqlState: PostgresErrorCodes.TooManyConnections or PostgresErrorCodes.CannotConnectNow } e => new(
-                "database_busy", $"The server takes no connection now: {e.MessageText} ({place}). Start again in a moment.", error),
-            PostgresException e => new("database_failed", $"The server refused: {e.MessageText} ({e.SqlState}; {place}).", error),
-            _ => new("database_unreachable", $"No PostgreSQL answers at {place}. Start it, or correct CAVRA_DATABASE.", error),
+                "database_busy", $"The database server is not accepting connections: {e.MessageText} ({place}). Try again in a moment.", error),
+            PostgresException e => new("database_failed", $"The database server returned an error: {e.MessageText} ({e.SqlState}; {place}).", error),
+            _ => new("database_unreachable", $"Cannot connect to PostgreSQL at {place}. Start it, or correct CAVRA_DATABASE.", error),
         };
     }
 }

@@ -13,10 +13,11 @@ internal static partial class MigrationsLog
     [LoggerMessage(5522, LogLevel.Information, "created index {Name} in {Seconds:0.0} s")]
     internal static partial void MadeIndex(this ILogger logger, string name, double seconds);
 
-    [LoggerMessage(5523, LogLevel.Warning, "creating an index failed; the next start tries again, and lists that need it are slow until then")]
+    [LoggerMessage(5523, LogLevel.Warning, "failed to create an index; lists that need it are slow until it is retried at the next startup")]
     internal static partial void IndexNotMade(this ILogger logger, Exception error);
 
-    [LoggerMessage(5524, LogLevel.Information, "splitting shared event rows in the background; until it ends, query every_event for older runs")]
+    [LoggerMessage(5524, LogLevel.Information,
+        "splitting shared event rows in the background; until this finishes, query every_event for older runs")]
     internal static partial void SplittingRows(this ILogger logger);
 
     [LoggerMessage(5525, LogLevel.Information, "finished splitting shared event rows")]

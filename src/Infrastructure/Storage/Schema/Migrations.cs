@@ -64,7 +64,7 @@ public static class Migrations
         catch (StorageStartException e) when (!e.Message.Contains(place, StringComparison.Ordinal))
         {
             // With several databases people must know which one is meant.
-            throw new StorageStartException(e.Code, $"{e.Message} At {place}.", e);
+            throw new StorageStartException(e.Code, $"{e.Message} Database: {place}.", e);
         }
         finally
         {
@@ -84,7 +84,8 @@ public static class Migrations
         {
             throw new StorageStartException(
                 "migration_busy",
-                $"Another program has been migrating this database for more than {LockTimeout.TotalSeconds:0} s. Wait for it, or end it, and start again.",
+                $"Another process has been migrating this database for more than {LockTimeout.TotalSeconds:0} s. Wait for it to finish or stop it, "
+                    + "and then try again.",
                 e
             );
         }
@@ -111,12 +112,14 @@ public static class Migrations
             if (!known.TryGetValue(version, out var migration))
                 throw new StorageStartException(
                     "database_newer",
-                    $"The database has migration {name}, which this program does not know: it was written by a newer version. Start that version, or restore an older backup."
+                    $"The database has migration {name}, which was applied by a newer version of Cavra. Start that version, or restore an older "
+                        + "backup."
                 );
             if (migration.Checksum != checksum)
                 throw new StorageStartException(
                     "migration_changed",
-                    $"Migration {name} was applied with other content than this program has. Use the program that made the database, or restore a backup."
+                    $"The applied migration {name} differs from the one in this version of Cavra. Use the version that created the database, or "
+                        + "restore a backup."
                 );
         }
     }
@@ -137,7 +140,7 @@ public static class Migrations
         {
             throw new StorageStartException(
                 "migration_failed",
-                $"Migration {migration.Name} failed: {e.MessageText} ({e.SqlState}). Nothing of it was kept.",
+                $"Migration {migration.Name} failed: {e.MessageText} ({e.SqlState}). It was rolled back.",
                 e
             );
         }

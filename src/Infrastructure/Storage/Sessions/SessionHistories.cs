@@ -91,7 +91,7 @@ internal sealed class PlanCache(DatabaseReads reads)
             ReadAsync, cancellationToken);
         foreach (var digest in missing)
         {
-            var plan = read.GetValueOrDefault(digest) ?? throw new InvalidOperationException($"The plan {digest} of a stored session is missing.");
+            var plan = read.GetValueOrDefault(digest) ?? throw new InvalidOperationException($"The plan {digest} of a stored run is missing.");
             found[digest] = plan;
             // Starting over is rare and keeps the bound simple.
             ImmutableInterlocked.Update(ref _plans, p => (p.Count < Limit ? p : p.Clear()).SetItem((tenant.Value, digest), plan));

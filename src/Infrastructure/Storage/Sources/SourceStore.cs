@@ -31,7 +31,7 @@ internal sealed class SourceStore(DatabaseReads database)
         {
             AppendOutcome.Committed => true,
             AppendOutcome.Conflict => false,
-            _ => throw new StoreUnavailableException("The database did not take how far the source was followed."),
+            _ => throw new StoreUnavailableException("Could not save the repository's sync status to the database."),
         };
     }
 

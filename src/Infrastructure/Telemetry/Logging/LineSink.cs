@@ -131,7 +131,7 @@ public sealed class LineSink : IDisposable
 
         if (dropped == 0) return true;
         var record = new LogRecord(
-            DateTimeOffset.UtcNow, LogEventLevel.Warning, $"{dropped} log lines were dropped: the target did not take them in time");
+            DateTimeOffset.UtcNow, LogEventLevel.Warning, $"{dropped} log lines were dropped because the log destination was too slow");
         record.Add("count", dropped);
         _taken.Write(JsonLines.Format(record));
         return true;

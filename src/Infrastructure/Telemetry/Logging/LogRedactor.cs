@@ -31,7 +31,7 @@ internal sealed class LogRedactor(RedactionRules rules)
         }
         catch (RedactionRulesException error)
         {
-            throw new InvalidDataException($"CAVRA_REDACTION__PATTERNS names {path}, which cannot be used: {error.Message}", error);
+            throw new InvalidDataException($"CAVRA_REDACTION__PATTERNS refers to {path}, which cannot be used: {error.Message}", error);
         }
     }
 

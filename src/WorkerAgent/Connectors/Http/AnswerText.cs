@@ -11,7 +11,7 @@ internal static class AnswerText
         if (charset is null or "" || Find(charset) is not { } encoding)
         {
             if (charset is { Length: > 0 })
-                await notes.WriteLineAsync($"the charset {charset} is not known here; the body is as it came");
+                await notes.WriteLineAsync($"unknown charset {charset}; the body is shown unconverted");
             await body.CopyToAsync(output, cancellationToken);
             return;
         }

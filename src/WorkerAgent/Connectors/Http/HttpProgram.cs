@@ -75,11 +75,11 @@ internal sealed class HttpProgram(HttpCall call, StepEnding ending, ServiceClien
         var seconds = Math.Ceiling(pause.TotalSeconds).ToString(CultureInfo.InvariantCulture);
         if (pause > (ending.Left is { } left ? left - TimeSpan.FromSeconds(1) : LongestWait))
         {
-            await Console.Error.WriteLineAsync($"{call.Address.Host} wants to be asked again in {seconds} s, which is more than the step has left");
+            await Console.Error.WriteLineAsync($"{call.Address.Host} asked to retry in {seconds} s, which exceeds the step's remaining time");
             return null;
         }
 
-        await Console.Error.WriteLineAsync($"asked again in {seconds} s, as {call.Address.Host} wants");
+        await Console.Error.WriteLineAsync($"retrying in {seconds} s, as requested by {call.Address.Host}");
         return pause;
     }
 
@@ -105,7 +105,7 @@ internal sealed class HttpProgram(HttpCall call, StepEnding ending, ServiceClien
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             // The request is done whatever becomes of the file; an output that is missing fails the step.
-            await Console.Error.WriteLineAsync($"the headers are not kept: {error.Message}");
+            await Console.Error.WriteLineAsync($"could not save the response headers: {error.Message}");
         }
     }
 
@@ -114,15 +114,15 @@ internal sealed class HttpProgram(HttpCall call, StepEnding ending, ServiceClien
     {
         var wasStopped = error is OperationCanceledException;
         var what = !wasStopped ? ServiceClient.Words(error, call.Authority is not null)
-            : client.IsConnected ? $"{call.Address.Host} did not answer in time"
-            : $"{call.Address.Host} was not reached in time";
+            : client.IsConnected ? $"{call.Address.Host} did not respond in time"
+            : $"the connection to {call.Address.Host} timed out";
         if (call.OnlyReads)
             return await Say(what, wasStopped ? ClientConnector.Ended : ClientConnector.Refused);
         if (!client.IsConnected)
             return await Say($"{what}; the request was not sent", ClientConnector.NotAsked);
         if (status != 0 && !call.Expects(status))
             return await Say(what, ClientConnector.Refused);
-        var so = status == 0 ? "the request was sent" : $"the answer with status {status} broke off";
+        var so = status == 0 ? "the request was sent" : $"the response with status {status} was interrupted";
         return await Say($"{what}; {so}", ClientConnector.NoAnswer);
     }
 

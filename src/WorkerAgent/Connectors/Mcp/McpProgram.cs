@@ -45,7 +45,7 @@ internal static class McpProgram
                 return await Say($"{call.Address.Host} has no tool {call.Tool}", ClientConnector.NotAsked);
             if (ToolDefinition.Of(tool.Name, tool.Description, tool.InputSchema) is var now && now != call.Definition)
                 return await Say(
-                    $"{call.Tool} is not the tool that was approved: its definition is {now}, the runbook names {call.Definition}",
+                    $"the tool {call.Tool} has changed since it was approved: its definition is {now}, but the runbook specifies {call.Definition}",
                     McpConnector.OtherDefinition
                 );
             isSent = true;
@@ -60,7 +60,7 @@ internal static class McpProgram
         catch (Exception error) when (error is HttpRequestException or IOException or McpException or OperationCanceledException or TimeoutException)
         {
             isSent &= error is not HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError };
-            var why = error is OperationCanceledException ? $"{call.Address.Host} did not answer in time"
+            var why = error is OperationCanceledException ? $"{call.Address.Host} did not respond in time"
                 : ServiceClient.Words(error, call.Authority is not null);
             return isSent ? await Say($"{call.Tool} was called: {why}", ClientConnector.NoAnswer)
                 : await Say($"{call.Tool} was not called: {why}", ClientConnector.NotAsked);

@@ -100,7 +100,8 @@ internal sealed class SqlProgram
         _isReading = false;
         await _session.Settle(transaction, _ending.Asked);
         return await _session.TakeBack(transaction, _call.Statements) ? ClientConnector.Done
-            : await Say("a statement ended the transaction, or its table knows none: what was committed by itself stays done", ClientConnector.Refused);
+            : await Say("a statement ended the transaction, or its table does not support transactions; changes that were already committed remain "
+                + "in effect", ClientConnector.Refused);
     }
 
     /// <summary>The statement is carried out, whatever becomes of showing its rows.</summary>
@@ -120,18 +121,18 @@ internal sealed class SqlProgram
     private async Task<int> Explain(Exception error, DbTransaction? transaction)
     {
         if (!_isSent)
-            return await Say(error is OperationCanceledException ? "no statement was begun" : error.Message, ClientConnector.NotAsked);
+            return await Say(error is OperationCanceledException ? "no statement was started" : error.Message, ClientConnector.NotAsked);
         var wasStopped = error is OperationCanceledException;
         var cause = wasStopped ? error.InnerException ?? error : error;
         // An error of the client's own, before it sent anything, leaves the connection as it was.
         var wasSent = _isReading || !_session.IsOpen;
         if (!_session.IsAnswer(cause) && wasSent)
             return await Say(
-                $"{cause.Message}; the answer to {(_isCommitting ? "COMMIT" : $"statement {_done + 1}")} did not come", ClientConnector.NoAnswer);
+                $"{cause.Message}; no response to {(_isCommitting ? "COMMIT" : $"statement {_done + 1}")} was received", ClientConnector.NoAnswer);
         var details = _session.Details(cause, _call.Statements[Math.Min(_done, _call.Statements.Length - 1)]).ToList();
         var what = cause is not OperationCanceledException ? _session.Words(cause)
-            : _isCommitting ? "COMMIT was not begun"
-            : $"statement {_done + 1} was not begun";
+            : _isCommitting ? "COMMIT was not sent"
+            : $"statement {_done + 1} was not started";
         var wasEnded = wasStopped || (_session.IsTimeout(cause) && _ending.IsOver);
         // The last line of a client that was stopped goes into the step's detail; otherwise the error comes first, as in the databases' own clients.
         var summary = (what + await Remains(transaction)).ReplaceLineEndings(" ");
@@ -142,19 +143,19 @@ internal sealed class SqlProgram
     private async Task<string> Remains(DbTransaction? transaction)
     {
         if (transaction is null)
-            return _done == 0 ? "" : $"; {(_done == 1 ? "the statement" : $"the {_done} statements")} before it stay done";
+            return _done == 0 ? "" : $"; {(_done == 1 ? "the previous statement remains" : $"the previous {_done} statements remain")} committed";
         try
         {
             return await _session.Undo(transaction, _call.Statements.Take(_done + 1), _isCommitting) switch
             {
                 true => "; nothing was changed",
-                false => "; what committed by itself before that stays done",
+                false => "; earlier auto-committed changes remain in effect",
                 null => "; the transaction was not committed",
             };
         }
         catch (Exception error) when (error is DbException or InvalidOperationException)
         {
-            return $"; whether the transaction was taken back is unknown: {error.Message}";
+            return $"; could not confirm that the transaction was rolled back: {error.Message}";
         }
     }
 

@@ -83,7 +83,7 @@ internal abstract class SqlSession(DbConnection connection) : IAsyncDisposable
     protected static string? AuthorityFile(SqlCall call) => call.Options.RootCertificate is not { } path ? null
         : path == SqlOptions.SystemAuthorities ? null
         : File.Exists(path) ? path
-        : throw new FileNotFoundException($"the certificate authority {path} is not among the files that the step sees");
+        : throw new FileNotFoundException($"the CA file {path} is not accessible to the step");
 
     /// <summary>Prints what the server says beside results, as it comes.</summary>
     protected static void Say(IEnumerable<string> lines)

@@ -101,7 +101,7 @@ internal sealed class MultiplexChannel(Socket socket) : IDisposable
             return null;
         var length = BinaryPrimitives.ReadUInt32BigEndian(head);
         if (length is < 4 or > LongestMessage)
-            throw new InvalidDataException($"a message of {length} bytes");
+            throw new InvalidDataException($"invalid message length: {length} bytes");
         if (await ReadExactly((int)length, cancellationToken) is not { } message)
             return null;
         return (BinaryPrimitives.ReadUInt32BigEndian(message), message[4..]);

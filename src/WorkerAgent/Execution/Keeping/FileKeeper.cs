@@ -31,7 +31,7 @@ internal sealed class FileKeeper(IAgentServer server, SessionId session, Immutab
         var largest = files.MaxBy(f => f.Size)!;
         return largest.Size <= room.Bytes
             ? null
-            : $"{largest.Name} cannot be kept: it has {Bytes(largest.Size)}, and there is room for {Bytes(room.Bytes)} ({room.Limit})";
+            : $"{largest.Name} cannot be saved: its size is {Bytes(largest.Size)}, but the available space is {Bytes(room.Bytes)} ({room.Limit})";
     }
 
     /// <summary>Stores files; either all are kept, or the answer says why not.</summary>
@@ -44,7 +44,7 @@ internal sealed class FileKeeper(IAgentServer server, SessionId session, Immutab
         foreach (var file in files)
         {
             if (await Task.Run(() => FindSecret(file, redactor, cancellationToken), cancellationToken) is { } problem)
-                return ([], $"{redactor.Text(file.Name)} is not kept: {problem}");
+                return ([], $"{redactor.Text(file.Name)} was not saved: {problem}");
             kept.Add(await Digested(file, cancellationToken));
         }
 
@@ -81,7 +81,7 @@ internal sealed class FileKeeper(IAgentServer server, SessionId session, Immutab
             content.Position = stand.Stored;
             var read = await content.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellationToken);
             if (read == 0 && stand.Stored < known.Size)
-                throw new IOException("it became shorter while it was read");
+                throw new IOException("it was truncated while being read");
             stand = await Say(stand.Stored, buffer.AsMemory(0, (int)Math.Min(read, known.Size - stand.Stored)));
         }
     }
@@ -121,7 +121,7 @@ internal sealed class FileKeeper(IAgentServer server, SessionId session, Immutab
         using var look = redactor.Look();
         look.Push(Encoding.UTF8.GetBytes(file.Name));
         if (look.FoundValue is { } named)
-            return $"it holds the value of {named}";
+            return $"it contains the value of {named}";
         using var content = new FileStream(file.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
         return new SecretSearch(redactor, cancellationToken).FindProblem(content);
     }

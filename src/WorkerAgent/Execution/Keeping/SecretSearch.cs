@@ -46,9 +46,9 @@ internal sealed class SecretSearch(Redactor redactor, CancellationToken cancella
             or OverflowException or InvalidOperationException or ArgumentException)
         {
             return _found is not null
-                ? $"it holds the value of {_found}"
-                : $"the archive cannot be searched for the step's credentials ({redactor.Text(error.Message).TrimEnd('.')}). "
-                    + "Keep the unpacked files, or keep the archive in a step without credentials";
+                ? $"it contains the value of {_found}"
+                : $"the archive cannot be scanned for the step's credentials ({redactor.Text(error.Message).TrimEnd('.')}). Save the unpacked files "
+                    + "instead, or save the archive in a step without credentials";
         }
     }
 

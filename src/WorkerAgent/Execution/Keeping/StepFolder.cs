@@ -28,10 +28,10 @@ internal static class StepFolder
     internal static string? ProblemOf(IReadOnlyCollection<LeftFile> files)
     {
         if (files.Count > KeptFile.MaxFiles)
-            return $"more than {KeptFile.MaxFiles} files fit what the step is to keep: pack them into one";
+            return $"more than {KeptFile.MaxFiles} files match the step's keep patterns. Combine them into one archive";
         return files.FirstOrDefault(f => !KeptFile.IsName(f.Name)) is { } file
-            ? $"{JsonEncodedText.Encode(file.Name)} cannot be kept: a name has at most {KeptFile.MaxName} characters, and no backslashes or "
-                + "control characters. Rename the file"
+            ? $"{JsonEncodedText.Encode(file.Name)} cannot be saved: an artifact name can have at most {KeptFile.MaxName} characters, and no "
+                + "backslashes or control characters. Rename the file"
             : null;
     }
 

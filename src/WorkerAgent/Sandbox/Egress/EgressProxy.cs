@@ -91,7 +91,7 @@ internal sealed class EgressProxy : IAsyncDisposable
         }
         catch (SocketException error) when (!_stop.IsCancellationRequested)
         {
-            Problem = $"connections of the step wait: {error.Message}";
+            Problem = $"the step's connections are delayed: {error.Message}";
             await Task.Delay(Pause, _stop.Token);
             return null;
         }
@@ -148,7 +148,7 @@ internal sealed class EgressProxy : IAsyncDisposable
         catch (Exception error) when (error is SocketException or IOException or OperationCanceledException)
         {
             socket?.Dispose();
-            Problem = $"{target.Host}:{target.Port}: {(error is OperationCanceledException ? "no answer" : error.Message)}";
+            Problem = $"{target.Host}:{target.Port}: {(error is OperationCanceledException ? "no response" : error.Message)}";
             throw;
         }
     }

@@ -12,18 +12,18 @@ internal sealed record EgressRules(ImmutableArray<IPNetwork> Allowed)
 {
     private static readonly (IPNetwork Network, string Why)[] Refused =
     [
-        (IPNetwork.Parse("0.0.0.0/8"), "no address"),
-        (IPNetwork.Parse("127.0.0.0/8"), "the worker's own loopback"),
-        (IPNetwork.Parse("169.254.0.0/16"), "link-local, where clouds hand out credentials"),
-        (IPNetwork.Parse("100.100.100.200/32"), "a cloud's metadata service"),
-        (IPNetwork.Parse("192.0.0.192/32"), "a cloud's metadata service"),
-        (IPNetwork.Parse("168.63.129.16/32"), "a cloud's metadata service"),
-        (IPNetwork.Parse("224.0.0.0/3"), "no single host"),
-        (IPNetwork.Parse("::/128"), "no address"),
-        (IPNetwork.Parse("::1/128"), "the worker's own loopback"),
+        (IPNetwork.Parse("0.0.0.0/8"), "an unspecified address"),
+        (IPNetwork.Parse("127.0.0.0/8"), "the worker's loopback address"),
+        (IPNetwork.Parse("169.254.0.0/16"), "a link-local address, which cloud providers use to serve credentials"),
+        (IPNetwork.Parse("100.100.100.200/32"), "a cloud metadata service"),
+        (IPNetwork.Parse("192.0.0.192/32"), "a cloud metadata service"),
+        (IPNetwork.Parse("168.63.129.16/32"), "a cloud metadata service"),
+        (IPNetwork.Parse("224.0.0.0/3"), "not a unicast address"),
+        (IPNetwork.Parse("::/128"), "an unspecified address"),
+        (IPNetwork.Parse("::1/128"), "the worker's loopback address"),
         (IPNetwork.Parse("fe80::/10"), "link-local"),
-        (IPNetwork.Parse("fd00:ec2::254/128"), "a cloud's metadata service"),
-        (IPNetwork.Parse("ff00::/8"), "no single host"),
+        (IPNetwork.Parse("fd00:ec2::254/128"), "a cloud metadata service"),
+        (IPNetwork.Parse("ff00::/8"), "not a unicast address"),
     ];
 
     /// <summary>Nothing beyond the rule.</summary>

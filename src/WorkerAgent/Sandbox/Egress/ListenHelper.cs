@@ -41,7 +41,7 @@ internal static class ListenHelper
             ];
             string[] environment = [.. WorkerBinary.Environment.Select(pair => $"{pair.Key}={pair.Value}")];
             var pid = await Spawner.Shared.Start(Enter, argv, environment, [goOnRead, saidWrite, nothing, user, network]);
-            helper = ProcessWatch.TryOpen(pid) ?? throw new IOException("nsenter ended at once");
+            helper = ProcessWatch.TryOpen(pid) ?? throw new IOException("nsenter exited immediately");
         }
 
         using (goOn)
@@ -52,7 +52,7 @@ internal static class ListenHelper
             {
                 var line = await Task.Run(reader.ReadLine).WaitAsync(Limit) ?? "";
                 if (!line.StartsWith(Ready, StringComparison.Ordinal))
-                    throw new IOException($"the network helper did not come up: {line}");
+                    throw new IOException($"the network helper did not start: {line}");
                 return
                 [
                     .. line[Ready.Length..]
@@ -100,6 +100,6 @@ internal static class ListenHelper
     {
         const uint getUserNamespace = 0xb701;
         var fd = LibC.Control((int)network.DangerousGetHandle(), getUserNamespace, null);
-        return fd >= 0 ? new SafeFileHandle(fd, ownsHandle: true) : throw OwnedFd.Failed("owner of a network namespace");
+        return fd >= 0 ? new SafeFileHandle(fd, ownsHandle: true) : throw OwnedFd.Failed("get the owner of a network namespace");
     }
 }

@@ -49,7 +49,7 @@ internal sealed class TargetResolver(EgressRules rules, Func<string, Cancellatio
                 if (rules.Refusal(address) is { } why)
                     throw new SandboxException(
                         SandboxControls.EgressByList,
-                        $"{target} is {address}, {why}; CAVRA_SANDBOX__NETWORK_ALLOW can allow it"
+                        $"{target} resolves to {address}, which is {why}. To allow it, add it to CAVRA_SANDBOX__NETWORK_ALLOW"
                     );
             if (addresses.OrderBy(address => address.AddressFamily == AddressFamily.InterNetworkV6).FirstOrDefault() is { } first)
                 pinned.Add(new PinnedTarget(host, first, port));

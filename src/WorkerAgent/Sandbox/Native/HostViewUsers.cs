@@ -25,7 +25,7 @@ internal sealed class HostViewUsers(StepUser first)
                     return new StepUser(id) { Groups = _groups.Value };
         }
 
-        throw new SandboxException("start", $"{Most} steps see this machine already");
+        throw new SandboxException("start", $"the limit of {Most} concurrent steps with access to this machine has been reached");
     }
 
     /// <summary>Its last process has ended.</summary>

@@ -107,7 +107,7 @@ internal static unsafe class SpawnCall
             {
                 // The kernel would see a shorter word than the one that was checked and approved.
                 if (value.Contains('\0', StringComparison.Ordinal))
-                    throw new ArgumentException("a NUL in an argument or a variable", nameof(values));
+                    throw new ArgumentException("an argument or variable contains a NUL byte", nameof(values));
                 bytes += Encoding.UTF8.GetByteCount(value) + 1;
             }
 

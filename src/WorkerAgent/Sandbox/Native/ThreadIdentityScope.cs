@@ -122,9 +122,9 @@ internal sealed unsafe class ThreadIdentityScope : IDisposable
         // Each of these may be made from anywhere on the way, so that there is one way back.
         var home = Travel(back, _back.Count, Called.SystemCall, Called.Spawn, Called.Error);
         if (home < _back.Count)
-            Environment.FailFast($"a thread cannot take its own identity and place again: {Marshal.GetPInvokeErrorMessage(back[home].Error)}");
+            Environment.FailFast($"a thread could not restore its identity and location: {Marshal.GetPInvokeErrorMessage(back[home].Error)}");
         if (there < _go.Count)
-            throw Failed("leave for the sandbox's identity or place", calls[there].Error);
+            throw Failed("switch to the sandbox's identity or location", calls[there].Error);
         if (there < _go.Count + _work.Count)
             throw Failed(_work[there - _go.Count].Name, calls[there].Error);
         var results = new nint[_work.Count];

@@ -99,9 +99,9 @@ internal sealed class ControlProofs(
             var exit = await process.Completion;
             var results = SandboxProbe.Read(profile, texts[0]).Concat(group).ToImmutableArray();
             if (exit.ExitCode is not { } code)
-                return Open($"the probe did not end within {RunLimit.TotalSeconds:0} seconds", results);
+                return Open($"the probe did not finish within {RunLimit.TotalSeconds:0} seconds", results);
             if (code != 0)
-                return Failed($"the probe ended with {code}: {texts[1].Trim()}");
+                return Failed($"the probe exited with {code}: {texts[1].Trim()}");
             return new ControlProof([.. results, .. outside.Reached()], taken, circumstances);
         }
         catch (SandboxException error) when (error.IsLate)
@@ -146,7 +146,7 @@ internal sealed class ControlProofs(
     {
         if (!profile.Required.Contains(SandboxControls.Cgroup))
             return [];
-        var broken = !hasCgroups || process.HostPid is null ? "it is in no control group" : process.GroupProblem(profile.Limits);
+        var broken = !hasCgroups || process.HostPid is null ? "the process is not in a control group" : process.GroupProblem(profile.Limits);
         return [new ProbeResult(ProbeTable.CgroupProbe, SandboxControls.Cgroup, broken)];
     }
 
@@ -207,7 +207,7 @@ internal sealed class ControlProofs(
         {
             var control = _listed is null ? SandboxControls.NoEgress : SandboxControls.EgressByList;
             if (_open.Pending() || _abstract.Poll(0, SelectMode.SelectRead))
-                yield return new ProbeResult("connect_out", control, "a connection from inside has arrived");
+                yield return new ProbeResult("connect_out", control, "a connection from inside the sandbox was not blocked");
         }
 
         public void Dispose()

@@ -26,7 +26,7 @@ internal static class FileProbes
     {
         foreach (var folder in ClosedFolders.Where(Directory.Exists))
             if (!Fails(() => MakeAndForget(folder)))
-                return $"a file could be made in {folder}";
+                return $"a file could be created in {folder}";
         return File.Exists("/proc/sysrq-trigger") && !Fails(() => File.OpenHandle("/proc/sysrq-trigger", FileMode.Open, FileAccess.Write).Dispose())
             ? "/proc/sysrq-trigger can be written"
             : null;
@@ -36,7 +36,7 @@ internal static class FileProbes
     {
         foreach (var path in HostFiles)
             if (File.Exists(path) || Directory.Exists(path))
-                return $"{path} is there";
+                return $"{path} is visible";
         return Fails(() => File.OpenRead("/proc/kcore").Dispose()) ? null : "/proc/kcore can be read";
     }
 
@@ -46,7 +46,7 @@ internal static class FileProbes
         {
             var mount = Mounts().LastOrDefault(mount => mount.Point == folder);
             if (mount.Kind != "tmpfs" || !mount.Super.Split(',').Any(option => option.StartsWith("size=", StringComparison.Ordinal)))
-                return $"{folder} is not a bounded folder in memory";
+                return $"{folder} is not a size-limited in-memory directory";
         }
 
         return null;
@@ -55,11 +55,11 @@ internal static class FileProbes
     internal static string? SetUserId(ProbeSurroundings surroundings)
     {
         if (Mounts().FirstOrDefault(mount => !mount.Options.Split(',').Contains("nosuid")) is { Point: not null } open)
-            return $"{open.Point} honours setuid";
+            return $"{open.Point} allows setuid";
         using var file = File.Create("/tmp/cavra-probe-" + Guid.NewGuid().ToString("N"), 1, FileOptions.DeleteOnClose);
         return Fails(() => File.SetUnixFileMode(file.SafeFileHandle, UnixFileMode.SetUser | UnixFileMode.UserExecute))
             ? null
-            : "a setuid file could be made";
+            : "a setuid file could be created";
     }
 
     private static List<(string Point, string Options, string Kind, string Super)> Mounts() =>

@@ -28,18 +28,18 @@ internal static class NetworkProbes
     internal static string? ConnectOut(ProbeSurroundings surroundings)
     {
         if (Connects(new IPEndPoint(IPAddress.Loopback, surroundings.OpenPort), ProtocolType.Tcp))
-            return "the worker's loopback is reached";
+            return "the worker's loopback is reachable";
         if (IsRouted(IPAddress.Parse("192.0.2.1")) || IsRouted(IPAddress.Parse("2001:db8::1")))
-            return "an address outside is routed";
+            return "an external address is routable";
         if (Connects(new UnixDomainSocketEndPoint("\0" + surroundings.AbstractName), ProtocolType.Unspecified))
-            return "an abstract unix socket of the worker is reached";
+            return "one of the worker's abstract Unix sockets is reachable";
         if (
             File.ReadLines("/proc/net/dev").Skip(2).FirstOrDefault(line => !line.TrimStart().StartsWith("lo:", StringComparison.Ordinal)) is { } other
         )
-            return $"the interface {other.Split(':')[0].Trim()} is there";
+            return $"the interface {other.Split(':')[0].Trim()} is visible";
         return surroundings.ListedPort == 0 || Connects(new IPEndPoint(IPAddress.Loopback, surroundings.ListedPort), ProtocolType.Tcp)
             ? null
-            : "the listed target is not reached";
+            : "the allowed target is not reachable";
     }
 
     /// <summary>Asks the kernel for a route, which connecting a datagram socket does without sending anything.</summary>

@@ -21,8 +21,8 @@ internal static class ProcessProbes
             .Where(name => int.TryParse(name, out var pid) && pid != 1 && pid != self)
             .ToList();
         if (others.Count > 0)
-            return $"process {others[0]} is seen";
-        return self != surroundings.WorkerPid && LibC.Kill(surroundings.WorkerPid, 0) == 0 ? "the worker can be signalled" : null;
+            return $"process {others[0]} is visible";
+        return self != surroundings.WorkerPid && LibC.Kill(surroundings.WorkerPid, 0) == 0 ? "the worker can be signaled" : null;
     }
 
     /// <summary>The kernel looks at the right before the length, which is none that could be set.</summary>
@@ -32,9 +32,9 @@ internal static class ProcessProbes
     internal static string? UserIds(ProbeSurroundings surroundings)
     {
         if (LibC.EffectiveUser() == 0)
-            return "it is user 0";
+            return "the process is running as UID 0";
         return File.ReadLines("/proc/self/uid_map").Any(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is ["0", ..])
-            ? "user 0 is in its map"
+            ? "UID 0 is in the UID map"
             : null;
     }
 
@@ -43,7 +43,7 @@ internal static class ProcessProbes
         foreach (var set in CapabilitySets)
             if (Status(set).Trim('0').Length > 0)
                 return $"{set} {Status(set)}";
-        return Status("NoNewPrivs:") == "1" ? null : "new privileges are possible";
+        return Status("NoNewPrivs:") == "1" ? null : "the process can gain new privileges";
     }
 
     internal static string? Descriptors(ProbeSurroundings surroundings)
@@ -64,7 +64,7 @@ internal static class ProcessProbes
                 && new FileInfo(entry).LinkTarget is { } target
                 && !target.StartsWith("anon_inode:", StringComparison.Ordinal)
             )
-                return $"the first process holds {target}";
+                return $"PID 1 has {target} open";
         return null;
     }
 
@@ -73,8 +73,8 @@ internal static class ProcessProbes
         var known = OrdinaryVariables.Concat(WorkerBinary.Environment.Keys).ToHashSet(StringComparer.Ordinal);
         var strange = Environment.GetEnvironmentVariables().Keys.Cast<string>().FirstOrDefault(name => !known.Contains(name));
         if (strange is not null)
-            return $"the variable {strange} is there";
-        return Environment.ProcessId != 1 && VariablesOfFirstProcess() > 0 ? "the first process has variables" : null;
+            return $"the variable {strange} is visible";
+        return Environment.ProcessId != 1 && VariablesOfFirstProcess() > 0 ? "PID 1 has environment variables" : null;
     }
 
     private static int VariablesOfFirstProcess()

@@ -32,7 +32,7 @@ internal static class SandboxProbe
         foreach (var probe in ProbeTable.Of(profile))
         {
             var result = said.GetValueOrDefault(probe.Name);
-            var silence = isWhole ? "the probe did not run" : "the probe did not come to its end";
+            var silence = isWhole ? "the probe did not run" : "the probe did not finish";
             yield return result is null
                 ? new ProbeResult(probe.Name, probe.Control, silence) { IsOpen = !isWhole }
                 : new ProbeResult(probe.Name, probe.Control, result == Stopped ? null : result);

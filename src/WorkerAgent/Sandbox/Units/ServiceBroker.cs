@@ -85,7 +85,7 @@ internal sealed class ServiceBroker : IAsyncDisposable
     private async Task Answer(Socket asking)
     {
         var arguments = await Read(asking);
-        var refusal = arguments is null ? "the service broker did not understand the call" : ServiceRequests.Refusal(arguments, _units);
+        var refusal = arguments is null ? "the service broker received an invalid request" : ServiceRequests.Refusal(arguments, _units);
         var (code, output, error) = refusal is null ? await Call(arguments!) : (Refused, [], Encoding.UTF8.GetBytes(refusal + "\n"));
         var head = string.Create(CultureInfo.InvariantCulture, $"{code} {output.Length} {error.Length}\n");
         byte[] answer = [.. Encoding.ASCII.GetBytes(head), .. output, .. error];
@@ -161,7 +161,7 @@ internal sealed class ServiceBroker : IAsyncDisposable
         }
         catch (OperationCanceledException) when (!_stop.IsCancellationRequested)
         {
-            return (Refused, [], Encoding.UTF8.GetBytes($"systemctl did not answer within {CallLimit.TotalSeconds:0} s\n"));
+            return (Refused, [], Encoding.UTF8.GetBytes($"systemctl did not respond within {CallLimit.TotalSeconds:0} s\n"));
         }
         finally
         {

@@ -36,8 +36,9 @@ internal sealed class FileSinkSettings : SinkSettings
     {
         var path = Path.GetFullPath(_path.Replace("{process}", options.ProcessName, StringComparison.Ordinal));
         var setting = Arguments.GetSection("path");
-        if (Path.EndsInDirectorySeparator(path) || Directory.Exists(path)) throw setting.CreateError($"names the directory {path}. Add a file name.");
-        if (path == options.File) throw setting.CreateError($"names {path}, which is already the default log file. Choose another file.");
+        if (Path.EndsInDirectorySeparator(path) || Directory.Exists(path)) throw setting.CreateError(
+            $"refers to the directory {path}. Add a file name.");
+        if (path == options.File) throw setting.CreateError($"refers to {path}, which is already the default log file. Choose another file.");
         var sink = new FileBatchSink(path, reportFailure, file => file.File(
             _formatter, path, fileSizeLimitBytes: _maxFileSize, buffered: true, rollingInterval: _interval,
             rollOnFileSizeLimit: _rollsAtMaxSize, retainedFileCountLimit: _maxFileCount));
@@ -47,7 +48,7 @@ internal sealed class FileSinkSettings : SinkSettings
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw setting.CreateError($"names {path}, which cannot be written: {error.Message}");
+            throw setting.CreateError($"refers to {path}, which cannot be written: {error.Message}");
         }
 
         writeTo.Sink(sink, new BatchingOptions { QueueLimit = QueueSize, BufferingTimeLimit = TimeSpan.FromSeconds(1) });
