@@ -7,7 +7,7 @@ namespace Cavra.Actors.Packages;
 [Collection(BuiltPackages.Name)]
 public sealed class KernelTests(BuiltPackages packages)
 {
-    private const string LoadIt = "as root, worker --apparmor-profile | apparmor_parser -r";
+    private const string LoadIt = "as root, run worker --apparmor-profile | apparmor_parser -r";
     private static readonly string[] Profiles = ["prod-critical", "prod-standard", "staging-standard", "dev-flex"];
 
     // Each part of the output has a heading.
@@ -63,7 +63,7 @@ public sealed class KernelTests(BuiltPackages packages)
             Profiles.Where(profile => !part.Contains($"{profile}: proven", StringComparison.Ordinal)).ShouldBeEmpty(heading + "\n" + output);
         // The step runs, and the one control that it lacks comes with the command that provides it.
         var without = parts["user without profiles"];
-        without.ShouldContain($"prod-critical: missing mac: AppArmor is on but the profile cavra_step is not loaded: {LoadIt}");
+        without.ShouldContain($"prod-critical: missing mac: AppArmor is enabled but the profile cavra_step is not loaded: {LoadIt}");
         without.ShouldContain("exit code 1");
         // With the profiles loaded the probe mac_label fails unless the kernel confines the step by cavra_step.
         parts["user with profiles"].ShouldContain("exit code 0", customMessage: output);

@@ -62,7 +62,7 @@ public sealed class CertificateFilesTests : IDisposable
         _time.Advance(TimeSpan.FromDays(2));
 
         _news.Count.ShouldBeInRange(1, 4);
-        _news[0].Text.ShouldContain("was not renewed");
+        _news[0].Text.ShouldContain("has not been renewed");
     }
 
     private CertificateFiles Open(IssuedCertificate issued)

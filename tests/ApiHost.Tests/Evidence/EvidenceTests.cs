@@ -124,7 +124,7 @@ public sealed class EvidenceTests(ApiFixture fixture)
     [Theory]
     [InlineData(
         "DELETE FROM execution_events WHERE session_id = {0} AND event_id > 3; UPDATE execution_sessions s SET last_event_seq = 3, head_hash = (SELECT hash FROM execution_events e WHERE e.session_id = s.session_id AND event_id = 3) WHERE session_id = {0}",
-        "the tail was cut off",
+        "truncated: ",
         true
     )]
     [InlineData("UPDATE execution_events SET actor = 'mallory' WHERE session_id = {0} AND event_id = 2", "edited: event 2", false)]

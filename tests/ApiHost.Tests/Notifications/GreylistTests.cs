@@ -31,7 +31,7 @@ public sealed class GreylistTests
         using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
 
         while ((await Notification(tenant)).Status is not 450) await tick.WaitForNextTickAsync(bound.Token);
-        (await Notification(tenant)).ShouldBe(("pending", 450, "to be tried again for new@ops.example (450 4.2.0 greylisted)"));
+        (await Notification(tenant)).ShouldBe(("pending", 450, "will retry for new@ops.example (450 4.2.0 greylisted)"));
         // The next attempt is a minute away.
         await host.Execute("UPDATE outbox SET next_attempt_at = now()");
         while ((await Notification(tenant)).State != "delivered") await tick.WaitForNextTickAsync(bound.Token);

@@ -65,8 +65,8 @@ public sealed class NotificationTests(NotificationHost host) : IClassFixture<Not
         got.Answered.ShouldBe(200);
         got.Body.ShouldContain("/bin/echo 'two words' --password *** ansible_password=***");
         got.Body.ShouldNotContain("MysqlSecret");
-        got.Body.ShouldContain("Asked by otto");
-        got.Body.ShouldContain("Sign in and decide");
+        got.Body.ShouldContain("Requested by otto");
+        got.Body.ShouldContain("Sign in to review");
     }
 
     [Fact]

@@ -47,7 +47,7 @@ public sealed class ReplyTests
         delivered.Status.ShouldBe(202, delivered.Text);
         var session = delivered["alerts"][0].GetProperty("session_id").GetInt64();
         await worker.TakeAssignment();
-        (await systems.Written(Issue, 1))[0].ShouldContain($"Approval wanted: run {session} for OPS-7 in dev, step 1");
+        (await systems.Written(Issue, 1))[0].ShouldContain($"Approval requested: run {session} for OPS-7 in dev, step 1");
         (await tenant.Operator.Post($"/api/v1/executions/{session}/cancel", new { reason = "seen" })).Status.ShouldBe(200);
         var comments = await systems.Written(Issue, 2);
         comments[1].ShouldContain($"Cancelled: run {session}");

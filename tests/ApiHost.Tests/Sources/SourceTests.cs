@@ -214,7 +214,7 @@ public sealed partial class SourceTests(SourceFixture fixture) : IClassFixture<S
         _git.Link("/etc", "runbooks/playbooks/etc");
         await _git.Push(("runbooks/playbooks/site.yml", "- hosts: all\n  tasks: [{ping: }]\n"));
         var refused = await tenant.Operator.Post(Path + "/look", new { });
-        refused["state"].GetProperty("problem").GetProperty("detail").GetString()!.ShouldContain("a link out of the folder");
+        refused["state"].GetProperty("problem").GetProperty("detail").GetString()!.ShouldContain("which is outside the directory");
     }
 
     [Fact]

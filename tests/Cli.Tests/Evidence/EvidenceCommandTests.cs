@@ -28,7 +28,7 @@ public sealed class EvidenceCommandTests : IDisposable
     public async Task Intact_ByAKeyAndAnAnchorFile_IsZero()
     {
         (await _cli.RunAsync("evidence", "verify", await Bundle(), "--key", Pem(_given.Key), "--anchor", _given.AnchorPath)).ShouldBe(0);
-        _cli.Out.ShouldContain("1 heads of this session compared");
+        _cli.Out.ShouldContain("compared 1 chain heads for this run");
     }
 
     [Fact]

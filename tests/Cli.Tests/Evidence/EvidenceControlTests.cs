@@ -21,7 +21,7 @@ public sealed class EvidenceControlTests : IDisposable
 
     [Theory]
     [InlineData("anna", 0, "YES")]
-    [InlineData("otto", 1, "nobody else agreed to step 1")]
+    [InlineData("otto", 1, "no second person approved step 1")]
     public async Task Answer_IsTheExitCode_AndInWords(string voter, int code, string said)
     {
         (await Ask("two-people", "--environment", "prod", await Archive(voter))).ShouldBe(code, _cli.Error);
@@ -60,7 +60,7 @@ public sealed class EvidenceControlTests : IDisposable
 
         (await _cli.RunAsync("evidence", "verify", await Archive("anna"), "--key", key)).ShouldBe(0, _cli.Out);
 
-        _cli.Out.ShouldContain("warning: run 7: the revocation of credential cred-b of step 1 is not confirmed (expired): sealed");
+        _cli.Out.ShouldContain("warning: run 7: the revocation of credential cred-b in step 1 is not confirmed (expired): sealed");
         _cli.Out.ShouldNotContain("cred-a");
     }
 

@@ -38,9 +38,9 @@ public sealed class VaultReadsControlTests(RealVault vault) : IClassFixture<Real
 
     [RealVaultTheory]
     [InlineData(null, "read from 127.0.0.1")]
-    [InlineData(OfRun7, "its correlation id names run 7, but that run did not record this request")]
+    [InlineData(OfRun7, "its correlation ID refers to run 7, but that run did not record this request")]
     [InlineData("cavra run=7 step=1 attempt=1 lease=asg-7-1/1/1/cred-1 worker=w1", "that run did not record this request")]
-    [InlineData("cavra run=99 step=1 attempt=1", "its correlation id names run 99, which is not in this archive")]
+    [InlineData("cavra run=99 step=1 attempt=1", "its correlation ID refers to run 99, which is not in this archive")]
     public async Task ReadWithNoOrACopiedOrAnInventedCorrelationId_IsAnException(string? correlationId, string why)
     {
         await BeginAsync();

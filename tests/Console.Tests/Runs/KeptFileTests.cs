@@ -36,7 +36,7 @@ public sealed class KeptFileTests(ConsoleFixture fixture)
         var content = await File.ReadAllBytesAsync(await download.PathAsync());
         content.ShouldBe("<script>document.title=1</script>\n"u8.ToArray());
         var digest = Convert.ToHexStringLower(SHA256.HashData(content));
-        await person.Page.GetByText($"kept reports/disk.html, 34 bytes, SHA-256 {digest}").WaitForAsync();
+        await person.Page.GetByText($"saved artifact reports/disk.html, 34 bytes, SHA-256 {digest}").WaitForAsync();
         await person.Page.GetByText(digest[..12], new() { Exact = true }).WaitForAsync();
     }
 }

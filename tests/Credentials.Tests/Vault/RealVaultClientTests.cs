@@ -120,7 +120,7 @@ public sealed class RealVaultClientTests(RealVault vault) : IClassFixture<RealVa
     {
         using var client = CreateClient(await vault.CreateAppRoleAsync("", tokenType: "batch"));
 
-        (await Should.ThrowAsync<VaultException>(() => client.Login(Stop))).Message.ShouldContain("batch tokens cannot");
+        (await Should.ThrowAsync<VaultException>(() => client.Login(Stop))).Message.ShouldContain("not batch tokens");
     }
 
     [RealVaultTheory]

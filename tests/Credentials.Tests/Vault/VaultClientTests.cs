@@ -121,7 +121,7 @@ public sealed class VaultClientTests : IAsyncLifetime
         (standby.ActiveNode, _vault.ActiveNode) = (_vault.Address, standby.Address);
         using var client = Client();
 
-        (await Should.ThrowAsync<VaultException>(() => client.Login(CancellationToken.None))).Message.ShouldContain("to one another");
+        (await Should.ThrowAsync<VaultException>(() => client.Login(CancellationToken.None))).Message.ShouldContain("redirect to each other");
     }
 
     [Fact]

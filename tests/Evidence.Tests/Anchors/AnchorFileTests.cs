@@ -86,7 +86,7 @@ public sealed class AnchorFileTests : IDisposable
         // Who owns the database removes the last events and sets the head back; the host signs what it finds.
         var bundle = await _given.Bundle(whole[..9]);
         _given.Verify(bundle).Verdict.ShouldBe(Verdict.Intact);
-        ShouldFind(bundle, "the tail was cut off: event 12 was anchored");
+        ShouldFind(bundle, "truncated: event 12 was anchored");
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class AnchorFileTests : IDisposable
     [InlineData(0, "signature of checkpoint")]
     [InlineData(1, "does not follow checkpoint 1")]
     [InlineData(2, "does not follow checkpoint 0")]
-    [InlineData(3, "is not in it")]
+    [InlineData(3, "the bundle's checkpoint (number")]
     [InlineData(4, "does not follow checkpoint 1")]
     public async Task AnchorFileItselfChanged_IsFound(int change, string expected)
     {
@@ -147,7 +147,7 @@ public sealed class AnchorFileTests : IDisposable
     {
         var empty = Path.Combine(_given.Data.Root, "empty");
         File.WriteAllText(empty, "nothing\n");
-        _given.Verify(await _given.Bundle(), empty).Findings[0].What.ShouldContain("is no anchor file");
+        _given.Verify(await _given.Bundle(), empty).Findings[0].What.ShouldContain("is not an anchor file");
     }
 
     private void ShouldFind(byte[] bundle, string what)

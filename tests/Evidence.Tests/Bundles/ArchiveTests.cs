@@ -18,7 +18,7 @@ public sealed class ArchiveTests : IDisposable
         result.Findings.ShouldBeEmpty();
         result.Verdict.ShouldBe(Verdict.Intact);
         result.Archive!.Runs.Select(r => r.SessionId).ShouldBe([7L, 8L]);
-        result.Notes.ShouldContain($"{_given.AnchorPath}: 2 heads of these runs compared");
+        result.Notes.ShouldContain($"{_given.AnchorPath}: compared 2 chain heads for these runs");
     }
 
     [Fact]

@@ -94,18 +94,18 @@ public sealed class TamperedBundleTests : IDisposable
 
     [Fact]
     public async Task CutTail_IsFound_AndSaysWhere() =>
-        await Tampered(lines => lines.RemoveRange(9, 3), "events.ndjson, after event 9", "the tail was cut off: events 10 to 12 are missing");
+        await Tampered(lines => lines.RemoveRange(9, 3), "events.ndjson, after event 9", "truncated: events 10 to 12 are missing");
 
     [Fact]
     public async Task ChainMadeAnew_IsFound()
     {
         var members = Given.Members(await _given.Bundle());
         members[MemberNames.Events] = Given.Lines(Given.History(words: "other"));
-        ShouldBeTampered(Given.Zip(members), "events.ndjson, event 12", "made anew");
+        ShouldBeTampered(Given.Zip(members), "events.ndjson, event 12", "the chain was regenerated");
     }
 
     [Fact]
-    public async Task LineThatIsNoEvent_IsFound() => await Tampered(lines => lines[2] = "{}", "events.ndjson, line 3", "is no event");
+    public async Task LineThatIsNoEvent_IsFound() => await Tampered(lines => lines[2] = "{}", "events.ndjson, line 3", "is not a valid event");
 
     [Fact]
     public async Task SwappedMember_IsFound()
@@ -177,7 +177,7 @@ public sealed class TamperedBundleTests : IDisposable
     {
         var members = Given.Members(await _given.Bundle());
         members[name] = Given.Utf8("x");
-        ShouldBeTampered(Given.Zip(members), System.Text.Json.JsonSerializer.Serialize(name), "is no member");
+        ShouldBeTampered(Given.Zip(members), System.Text.Json.JsonSerializer.Serialize(name), "does not belong in");
     }
 
     [Fact]
@@ -231,7 +231,7 @@ public sealed class TamperedBundleTests : IDisposable
     {
         // Signed by the right key, with the checkpoint of another head.
         var anchor = (await _given.AnchorAsync([[Given.Head(Given.History(words: "other"))]], Given.T0))[0];
-        ShouldBeTampered(await _given.Bundle(anchored: anchor), MemberNames.Anchor, "is no signed checkpoint");
+        ShouldBeTampered(await _given.Bundle(anchored: anchor), MemberNames.Anchor, "is not a signed checkpoint");
     }
 
     [Theory]

@@ -45,7 +45,7 @@ public sealed class ControlTests : IDisposable
 
         var answer = (await Ask("two-people", Given.Run(7, ("session.created", null, created), ("policy.decided", 1, Sent), End))).Answers.ShouldHaveSingleItem();
 
-        answer.Why.ShouldBe("nobody else agreed to step 1; approval bypassed: emergency change em-7");
+        answer.Why.ShouldBe("no second person approved step 1; approval bypassed: emergency change em-7");
     }
 
     [Theory]

@@ -168,7 +168,7 @@ public sealed partial class HostLoginsTests
         var control = await Compare([CreateReadingRun(8, "execution.step.output", Output)]);
 
         control.Answers.ShouldHaveSingleItem();
-        control.Limits.ShouldContain("db-1 before 2026-02-27 03:00 UTC: its log begins there");
+        control.Limits.ShouldContain("db-1 before 2026-02-27 03:00 UTC, when its log starts");
     }
 
     private static ImmutableArray<StoredEvent> CreateReadingRun(long id, string type, string payload) => Given.Run(

@@ -65,8 +65,8 @@ public sealed partial class HostLoginsTests : IDisposable
         var control = await Compare(string.Format(null, Line, 123), string.Format(null, Line, 124));
 
         control.Answers.Select(a => a.Result).ShouldBe([ControlResult.Held, ControlResult.Exception]);
-        control.Answers[1].Why.ShouldContain("its certificate says: cavra run=7");
-        control.Limits.ShouldContain("web-1 to the minute: its clock is 2.0 h behind");
+        control.Answers[1].Why.ShouldContain("; certificate: cavra run=7");
+        control.Limits.ShouldContain("exact times on web-1: its clock is 2.0 h behind");
     }
 
     [Fact]
@@ -74,9 +74,9 @@ public sealed partial class HostLoginsTests : IDisposable
     {
         var limits = string.Join('\n', (await Compare("Feb 20 12:00:00 web-1 CRON[1]: x", "Feb 28 12:00:00 web-1 CRON[1]: x")).Limits);
 
-        limits.ShouldContain("web-1 before 2026-02-20 11:00 UTC: its log begins there");
-        limits.ShouldContain("web-1 after 2026-02-28 11:00 UTC: its log ends there");
-        limits.ShouldContain("2 hosts that runs acted on, without a log here: db-1, gate");
+        limits.ShouldContain("web-1 before 2026-02-20 11:00 UTC, when its log starts");
+        limits.ShouldContain("web-1 after 2026-02-28 11:00 UTC, when its log ends");
+        limits.ShouldContain("2 hosts that runs used but for which no log was provided: db-1, gate");
         limits.ShouldContain("zone");
     }
 
@@ -106,7 +106,7 @@ public sealed partial class HostLoginsTests : IDisposable
             ("execution.step.output", 1, """{"chunk_type":"stdout","host":"db-1","data":"2026-03-01T03:05:00Z db-1 CRON[1]: x\n"}"""),
             ("session.completed", null, "{}"));
 
-        (await Compare([reading])).Limits.ShouldContain("db-1 to the minute: its clock is 5 min ahead");
+        (await Compare([reading])).Limits.ShouldContain("exact times on db-1: its clock is 5 min ahead");
     }
 
     private Task<HostLogins> Compare(params string[] lines) => Compare([], lines);

@@ -42,7 +42,8 @@ public sealed class PackedFolderTests
         Directory.CreateDirectory(scratch.At("in"));
         File.CreateSymbolicLink(scratch.At("in/link"), target);
 
-        Should.Throw<IOException>(() => PackedFolder.Pack(scratch.Path, Most)).Message.ShouldContain($"in/link is a link out of the folder, to {target}");
+        Should.Throw<IOException>(() => PackedFolder.Pack(scratch.Path, Most)).Message
+            .ShouldContain($"in/link is a symbolic link to {target}, which is outside the directory");
     }
 
     [Fact]
@@ -51,8 +52,8 @@ public sealed class PackedFolderTests
         using var scratch = new Folder();
         Write(scratch, "large", new string('x', (int)Most));
 
-        Should.Throw<IOException>(() => PackedFolder.Pack(scratch.Path, Most)).Message.ShouldContain("name a smaller folder");
-        Should.Throw<IOException>(() => PackedFolder.Pack(scratch.At("none"), Most)).Message.ShouldContain("is no folder");
+        Should.Throw<IOException>(() => PackedFolder.Pack(scratch.Path, Most)).Message.ShouldContain("Specify a smaller directory");
+        Should.Throw<IOException>(() => PackedFolder.Pack(scratch.At("none"), Most)).Message.ShouldContain("is not a directory");
     }
 
     private static void Write(Folder scratch, string name, string text)

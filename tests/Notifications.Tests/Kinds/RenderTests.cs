@@ -109,7 +109,7 @@ public sealed class RenderTests
         texts["plain_text"].ShouldContain("and 4 more steps");
         texts["plain_text"].ShouldContain("Step 0: Look, succeeded, exit code 0, 3 min ago");
         body.ShouldContain("""{"type":"text","text":"97 % used\n<!channel> approve "}""");
-        texts["mrkdwn"].ShouldContain(t => t.StartsWith("Decide until <!date^86400^", StringComparison.Ordinal));
+        texts["mrkdwn"].ShouldContain(t => t.StartsWith("Review by <!date^86400^", StringComparison.Ordinal));
         texts["mrkdwn"].ShouldNotContain(t => t.Contains("<!channel>", StringComparison.Ordinal) || t.Contains("<!here>", StringComparison.Ordinal));
     }
 

@@ -29,11 +29,11 @@ public sealed class ChangeQueryTests
         var record = ReadChangeRequest("\"number\": \"CHG2\"").Record!;
 
         (record.Found, record.Approved).ShouldBe((false, false));
-        record.Obstacle!.ShouldContain("another number");
+        record.Obstacle!.ShouldContain("a different number");
     }
 
     [Fact]
-    public void ChangeRequestWithoutANumber_CannotBeKnown() => ReadChangeRequest("\"state\": \"-1\"").Problem!.ShouldContain("no field `number`");
+    public void ChangeRequestWithoutANumber_CannotBeKnown() => ReadChangeRequest("\"state\": \"-1\"").Problem!.ShouldContain("no `number` field");
 
     [Theory]
     [InlineData("OPS-7", "null", true)]

@@ -99,7 +99,7 @@ public sealed class ReplyTests : IAsyncLifetime
 
         _systems.Records[SysId].ShouldHaveSingleItem();
         var refused = await client.Change(connector with { Client = application with { Id = "other" } }, "CHG0030001", default);
-        refused.Problem.ShouldBe("c could not sign in: the token endpoint answered 400");
+        refused.Problem.ShouldBe("c could not sign in: the token endpoint returned 400");
     }
 
     [Fact]

@@ -42,7 +42,7 @@ public sealed class ConnectorClientTests
         var outcome = await client.Send(Connector(receiver), new ConnectorRequest("{}"u8.ToArray(), []), default);
         gone.SetResult();
         (outcome.Success, outcome.MayRetry).ShouldBe((false, true));
-        outcome.Error!.ShouldContain("no answer within");
+        outcome.Error!.ShouldContain("no response within");
     }
 
     [Fact]

@@ -28,10 +28,10 @@ public sealed class MailServerTests
 
         var first = await Send(server, to);
         (first.Success, first.Status, first.IsDeferred).ShouldBe((false, 450, true));
-        first.Error.ShouldBe("to be tried again for new@ops.example (450 4.2.0 greylisted); refused for gone@ops.example (550 no such user)");
+        first.Error.ShouldBe("will retry for new@ops.example (450 4.2.0 greylisted); rejected for gone@ops.example (550 no such user)");
         var second = await Send(server, to, progress: first.Progress);
 
-        (second.Success, second.Status, second.Error).ShouldBe((true, 250, "refused for gone@ops.example (550 no such user)"));
+        (second.Success, second.Status, second.Error).ShouldBe((true, 250, "rejected for gone@ops.example (550 no such user)"));
         server.Messages.ShouldBe(["ops@ops.example", "new@ops.example"]);
     }
 
@@ -66,7 +66,7 @@ public sealed class MailServerTests
         var sending = Send(server, ["ops@ops.example"], tls: true);
         foreach (var second in (int[])[10, 20, 60]) await Pass(second);
 
-        (await sending.WaitAsync(TimeSpan.FromSeconds(60))).Error.ShouldBe("the server sends no greeting within 60 s");
+        (await sending.WaitAsync(TimeSpan.FromSeconds(60))).Error.ShouldBe("the mail server did not send a greeting within 60 s");
     }
 
     [Fact]

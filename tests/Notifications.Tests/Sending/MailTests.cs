@@ -53,7 +53,7 @@ public sealed class MailTests
     {
         using var server = await SmtpServer.Start();
         var outcome = await Send(server, "gone@ops.example ops@ops.example", "{}");
-        (outcome.Success, outcome.Error).ShouldBe((true, "refused for gone@ops.example (550 no such user)"));
+        (outcome.Success, outcome.Error).ShouldBe((true, "rejected for gone@ops.example (550 no such user)"));
         (await server.Message())[0].ShouldBe("cavra@ops.example ops@ops.example");
     }
 

@@ -65,7 +65,7 @@ public sealed class VaultRunTests(CredentialInstallation given)
         await given.Vault.SendAsync(HttpMethod.Get, "team/shop/db", correlationId: RealVault.GetCorrelationId(genuine));
 
         var exception = (await AuditAsync(1)).Single(item => (string?)item["answer"] == "no");
-        ((string)exception["why"]!).ShouldContain($"names run {run}, but that run did not record this request");
+        ((string)exception["why"]!).ShouldContain($"refers to run {run}, but that run did not record this request");
     }
 
     [RealVaultFact]

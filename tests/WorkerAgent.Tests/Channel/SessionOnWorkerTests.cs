@@ -72,7 +72,8 @@ public sealed class SessionOnWorkerTests : AgentFixture
 
         await Orchestrator.Send(StandIn.Command(assignment, 2));
         var refused = await Orchestrator.Next<StepResultFrame>();
-        (refused.Status, refused.Detail).ShouldBe((StepOutcome.Failed, "the file nginx.conf cannot be had: what came is not what was approved"));
+        (refused.Status, refused.Detail)
+            .ShouldBe((StepOutcome.Failed, "cannot download the file nginx.conf: the downloaded content does not match the approved file"));
     }
 
     [Fact]

@@ -89,7 +89,7 @@ public sealed class LeaseRenewerTests : IAsyncLifetime, IDisposable
 
         await RunFor(TimeSpan.FromSeconds(100));
 
-        Notes.Single(n => n.News == LeaseChange.Unproven).Detail!.ShouldContain("expired during the step: max_ttl of its role is shorter");
+        Notes.Single(n => n.News == LeaseChange.Unproven).Detail!.ShouldContain("expired during the step: the role's max_ttl is shorter");
     }
 
     [Fact]

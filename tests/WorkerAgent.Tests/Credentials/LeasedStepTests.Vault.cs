@@ -58,7 +58,7 @@ public sealed partial class LeasedStepTests
 
         result.Reason.ShouldBe(StepReason.CredentialError);
         result.Detail!.ShouldContain("301 s");
-        result.Detail!.ShouldContain("max_ttl to at least the longest step");
+        result.Detail!.ShouldContain("max_ttl to at least the duration of the longest step");
         var revoked = await Orchestrator.NextNote(LeaseChange.Revoked);
         FindPath(revoked.VaultRequestId).ShouldBe("database/creds/" + _role);
         revoked.VaultLeaseId.ShouldStartWith("database/creds/" + _role);

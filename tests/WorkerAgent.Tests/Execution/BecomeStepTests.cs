@@ -144,7 +144,7 @@ public sealed class BecomeStepTests(SandboxFixture sandbox, BecomeStepTests.Mach
         var (end, _) = await Run(host, argv, isScript, atFirstOutput: stop.CancelAsync, cancellationToken: stop.Token);
 
         (end.Outcome, end.Reason).ShouldBe((StepOutcome.Failed, StepReason.Cancelled), end.Detail);
-        end.Detail.ShouldNotBeNull().ShouldContain("was ended");
+        end.Detail.ShouldNotBeNull().ShouldContain("were terminated");
         (await Left(host, seconds)).ShouldBe("0");
     }
 

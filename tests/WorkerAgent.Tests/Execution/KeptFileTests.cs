@@ -29,19 +29,20 @@ public sealed class KeptFileTests(SandboxFixture sandbox) : IClassFixture<Sandbo
         var numbers = end.KeptFiles[0];
         numbers.Size.ShouldBeGreaterThan(2 * KeptFile.PieceBytes);
         Stored(numbers).ShouldBe(string.Concat(Enumerable.Range(1, 400_000).Select(n => $"{n}\n")));
-        said.Text("status").ShouldContain($"kept numbers.txt, 2689 kB, SHA-256 {numbers.Sha256}");
+        said.Text("status").ShouldContain($"saved artifact numbers.txt, 2689 kB, SHA-256 {numbers.Sha256}");
     }
 
     [Theory]
-    [InlineData("true", "dump.gz", "the step left no plain file dump.gz")]
-    [InlineData("ln -s /etc/passwd dump.gz", "dump.gz", "the step left no plain file dump.gz")]
-    [InlineData("ln -s /etc out", "out/passwd", "the step left no plain file out/passwd")]
-    [InlineData("mkdir dump.gz", "dump.gz", "the step left no plain file dump.gz")]
+    [InlineData("true", "dump.gz", "the step did not create the regular file dump.gz")]
+    [InlineData("ln -s /etc/passwd dump.gz", "dump.gz", "the step did not create the regular file dump.gz")]
+    [InlineData("ln -s /etc out", "out/passwd", "the step did not create the regular file out/passwd")]
+    [InlineData("mkdir dump.gz", "dump.gz", "the step did not create the regular file dump.gz")]
     [InlineData("for n in $(seq 21); do echo >$n.log; done", "*.log", "more than 20 files")]
-    [InlineData("truncate -s 2G dump.gz", "dump.gz", "cannot be kept: it has 2147 MB, and there is room for 1074 MB (CAVRA_KEPT_FILES__FILE)")]
-    [InlineData("echo pass:hunter2-hunter2 >conf", "conf", "conf is not kept: it holds the value of cred-db")]
-    [InlineData("printf hunter2-hunter2 | base64 >conf", "conf", "conf is not kept: it holds the value of cred-db")]
-    [InlineData("(seq 9999; echo hunter2-hunter2) | gzip >dump.gz", "dump.gz", "dump.gz is not kept: it holds the value of cred-db")]
+    [InlineData("truncate -s 2G dump.gz", "dump.gz",
+        "cannot be saved: its size is 2147 MB, but the available space is 1074 MB (CAVRA_KEPT_FILES__FILE)")]
+    [InlineData("echo pass:hunter2-hunter2 >conf", "conf", "conf was not saved: it contains the value of cred-db")]
+    [InlineData("printf hunter2-hunter2 | base64 >conf", "conf", "conf was not saved: it contains the value of cred-db")]
+    [InlineData("(seq 9999; echo hunter2-hunter2) | gzip >dump.gz", "dump.gz", "dump.gz was not saved: it contains the value of cred-db")]
     public async Task FileThatCannotBeKept_FailsTheStep_AndNothingIsStored(string script, string keep, string why)
     {
         var (end, _) = await Run(script, [keep]);
@@ -96,7 +97,8 @@ public sealed class KeptFileTests(SandboxFixture sandbox) : IClassFixture<Sandbo
             later == "keep" ? ["big.sql"] : [],
             later: later is "" or "keep" ? null : later);
 
-        said.Text("status").Contains("left in /work, which goes when the run ends: big.sql (12 MB). keep stores files with the run").ShouldBe(isSaid);
+        said.Text("status")
+            .Contains("files left in /work are deleted when the run ends: big.sql (12 MB). Use keep to save them as artifacts").ShouldBe(isSaid);
     }
 
     [SshHostsFact]
@@ -123,7 +125,7 @@ public sealed class KeptFileTests(SandboxFixture sandbox) : IClassFixture<Sandbo
 
         var (without, _) = await OnHosts("true", ["a.txt"]);
         without.Outcome.ShouldBe(StepOutcome.Failed);
-        without.Detail!.ShouldContain("web-1: the step left no plain file a.txt");
+        without.Detail!.ShouldContain("web-1: the step did not create the regular file a.txt");
 
         async Task<(StepEnd, RecordingObserver)> OnHosts(string script, ImmutableArray<string> keep)
         {
@@ -157,7 +159,7 @@ public sealed class KeptFileTests(SandboxFixture sandbox) : IClassFixture<Sandbo
 
         var (named, _) = await RunAsync("moved.log");
         named.Outcome.ShouldBe(StepOutcome.Failed);
-        named.Detail!.ShouldContain("the step left no plain file moved.log");
+        named.Detail!.ShouldContain("the step did not create the regular file moved.log");
 
         // A file that comes back empty makes the worker list the files again. If that fails, the file must not be dropped silently.
         _orchestrator.AfterListing = () =>

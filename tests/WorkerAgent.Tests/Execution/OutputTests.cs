@@ -47,7 +47,7 @@ public sealed class OutputTests
         truncated.ShouldBeTrue();
         shown.ShouldStartWith("line 1 é\nline 2 é\n");
         shown.ShouldEndWith("line 20000 é\nfatal: no space left");
-        var mark = Regex.Match(shown, @"\n\[\.\.\. (?<bytes>[0-9,]+) bytes with (?<lines>[0-9,]+) line ends are missing here \.\.\.\]\nline ", RegexOptions.ExplicitCapture, TimeSpan.FromSeconds(10));
+        var mark = Regex.Match(shown, @"\n\[\.\.\. (?<bytes>[0-9,]+) bytes \((?<lines>[0-9,]+) lines\) omitted \.\.\.\]\nline ", RegexOptions.ExplicitCapture, TimeSpan.FromSeconds(10));
         mark.Success.ShouldBeTrue();
         var missing = int.Parse(mark.Groups[1].Value, NumberStyles.AllowThousands, CultureInfo.InvariantCulture);
         (Encoding.UTF8.GetByteCount(shown) - mark.Length + "line ".Length + missing).ShouldBe(Encoding.UTF8.GetByteCount(written));

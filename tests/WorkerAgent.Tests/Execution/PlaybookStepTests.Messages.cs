@@ -19,7 +19,7 @@ public sealed partial class PlaybookStepTests
         var (started, waiting) = (GetResult(said, "web-1"), GetResult(said, "web-2"));
         (end.Outcome, started.Outcome, waiting.Outcome).ShouldBe((StepOutcome.Failed, StepOutcome.Failed, StepOutcome.NotRun), end.Detail);
         started.Detail.ShouldNotBeNull().ShouldContain("'missing' is undefined");
-        waiting.Detail.ShouldBe("it ended before web-2 had its turn: " + started.Detail);
+        waiting.Detail.ShouldBe("the process exited before it reached web-2: " + started.Detail);
     }
 
     [SshHostsFact]

@@ -19,7 +19,7 @@ public sealed class SecretSearchTests
     [InlineData("gzip tar")]
     public void NestedArchive_IsSearched(string layers)
     {
-        Search(Pack(layers, Secret)).ShouldBe("it holds the value of cred-db");
+        Search(Pack(layers, Secret)).ShouldBe("it contains the value of cred-db");
         Search(Pack(layers, "harmless")).ShouldBeNull();
     }
 
@@ -31,7 +31,7 @@ public sealed class SecretSearchTests
         encrypted[encrypted.AsSpan().IndexOf("PK\x01\x02"u8) + 8] |= 1;
 
         Search(encrypted).ShouldNotBeNull().ShouldContain("encrypted");
-        Search(Pack("zip", "harmless")[..^30]).ShouldNotBeNull().ShouldContain("cannot be searched");
+        Search(Pack("zip", "harmless")[..^30]).ShouldNotBeNull().ShouldContain("cannot be scanned");
         Search(Pack(string.Join(' ', Enumerable.Repeat("zip", 10)), "harmless")).ShouldNotBeNull().ShouldContain("nested");
     }
 
@@ -43,7 +43,7 @@ public sealed class SecretSearchTests
     public void HighlyCompressedArchive_IsSearchedUpToTheSizeLimit(string layers)
     {
         Search(Pack(layers, new string('a', 3 * MiB)), 4 * MiB).ShouldBeNull();
-        Search(Pack(layers, new string('a', 3 * MiB) + Secret), 4 * MiB).ShouldBe("it holds the value of cred-db");
+        Search(Pack(layers, new string('a', 3 * MiB) + Secret), 4 * MiB).ShouldBe("it contains the value of cred-db");
         Search(Pack(layers, new string('a', 5 * MiB)), 4 * MiB).ShouldNotBeNull().ShouldContain("more than 4 MiB and more than 200 times its size");
     }
 

@@ -62,7 +62,7 @@ public sealed class SqlDryRunTests(SqlSteps sql)
         var end = await sql.Run("--dry-run", sql.Postgres, "INSERT INTO ended VALUES (1); -- x\nEND");
 
         end.Outcome.ShouldBe(StepOutcome.Failed, end.Output);
-        end.Error.ShouldContain("stays done");
+        end.Error.ShouldContain("in effect");
     }
 
     [Fact]

@@ -106,8 +106,8 @@ public sealed class SqlOutcomeTests(SqlSteps sql)
 
     [MariaDbTheory]
     [InlineData("INSERT INTO kept (id) VALUES (1)", "nothing was changed")]
-    [InlineData("ALTER TABLE kept ADD name text", "what committed by itself before that stays done")]
-    [InlineData("INSERT INTO plain VALUES (1)", "what committed by itself before that stays done")]
+    [InlineData("ALTER TABLE kept ADD name text", "earlier auto-committed changes remain in effect")]
+    [InlineData("INSERT INTO plain VALUES (1)", "earlier auto-committed changes remain in effect")]
     public async Task MariaDb_TransactionThatIsNotAllTakenBack_IsNotCalledSo(string second, string said)
     {
         await sql.MariaDb.Ask("CREATE OR REPLACE TABLE kept (id int)");

@@ -84,7 +84,7 @@ public sealed class SqlResultTests(SqlSteps sql)
         end.Outcome.ShouldBe(StepOutcome.Failed);
         end.Output.ShouldBe("one\n1\n(1 row)\ntwo\n2\n(1 row)\n");
         end.Error.ShouldStartWith("WARNING:  partition 7 was skipped\nDETAIL:  it is empty\nHINT:  drop it\n");
-        end.Error.ShouldContain("\"unique_ones_pkey\"; the 2 statements before it stay done\nDETAIL:  Key (id)=(5) already exists.\n");
+        end.Error.ShouldContain("\"unique_ones_pkey\"; the previous 2 statements remain committed\nDETAIL:  Key (id)=(5) already exists.\n");
         var (_, _, _, _, wrong) = await sql.Run(sql.Postgres, "SELECT 1,\n  nothing FROM unique_ones");
         wrong.ShouldBe("column \"nothing\" does not exist\nLINE 2:   nothing FROM unique_ones\n          ^\n");
     }

@@ -112,7 +112,7 @@ public sealed class SshStepTests(SandboxFixture sandbox, SshStepTests.Machines m
             },
             isHeld: () => isHeld);
 
-        (end.Outcome, end.Reason, end.Detail).ShouldBe((StepOutcome.Failed, StepReason.Cancelled, "stopped; 1 host has not begun"));
+        (end.Outcome, end.Reason, end.Detail).ShouldBe((StepOutcome.Failed, StepReason.Cancelled, "stopped; 1 host has not started"));
         output.Text("plain").ShouldBe("begun\nended\n");
         output.Text("dash").ShouldBeEmpty();
     }
@@ -130,7 +130,7 @@ public sealed class SshStepTests(SandboxFixture sandbox, SshStepTests.Machines m
         );
 
         end.Reason.ShouldBe(StepReason.Cancelled);
-        end.Detail.ShouldNotBeNull().ShouldContain("was ended");
+        end.Detail.ShouldNotBeNull().ShouldContain("were terminated");
         (await machines.Hosts.Run("plain", "cat /proc/[0-9]*/cmdline | tr '\\0' ' ' | grep -c '[s]leep 6123'")).Output.Trim().ShouldBe("0");
     }
 

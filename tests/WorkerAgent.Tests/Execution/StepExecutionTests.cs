@@ -83,7 +83,7 @@ public sealed class StepExecutionTests(SandboxFixture sandbox) : IClassFixture<S
     {
         var observer = new RecordingObserver();
         await Run(Step(script), observer);
-        observer.Text("status").ShouldContain($"left running in the background and ended with the step: {names}.");
+        observer.Text("status").ShouldContain($"background processes were terminated when the step finished: {names}.");
     }
 
     [Theory]

@@ -38,14 +38,14 @@ public sealed class WorkerSettingsTests
 
     [Theory]
     [InlineData("--name is missing", "--api", "https://x:1")]
-    [InlineData("--api is missing or no https address", "--name", "w")]
-    [InlineData("--api is missing or no https address", "--name", "w", "--api", "http://x:1")]
+    [InlineData("--api is missing or is not an https URL", "--name", "w")]
+    [InlineData("--api is missing or is not an https URL", "--name", "w", "--api", "http://x:1")]
     [InlineData("unknown option --colour", "--name", "w", "--colour", "red")]
     [InlineData("--name needs a value", "--name")]
-    [InlineData("'moon' is none of dev, staging, prod", "--name", "w", "--api", "https://x:1", "--environments", "moon")]
+    [InlineData("'moon' is not valid. Use dev, staging or prod", "--name", "w", "--api", "https://x:1", "--environments", "moon")]
     [InlineData("'many' is not a whole number", "--name", "w", "--api", "https://x:1", "--max-concurrency", "many")]
     [InlineData(
-        "--bench-noop-executor is for a development installation on this machine",
+        "--bench-noop-executor requires a local development instance",
         "--name",
         "w",
         "--api",

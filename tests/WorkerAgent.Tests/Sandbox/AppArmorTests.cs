@@ -36,7 +36,7 @@ public sealed class AppArmorTests(SandboxFixture sandbox) : IClassFixture<Sandbo
 
         var error = await Should.ThrowAsync<SandboxException>(() => launcher.Start(sandbox.Request(profile, "true"), CancellationToken.None));
 
-        error.Message.ShouldContain("identity or place");
+        error.Message.ShouldContain("identity or location");
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class AppArmorTests(SandboxFixture sandbox) : IClassFixture<Sandbo
     }
 
     [Theory]
-    [InlineData("echo bubblewrap 0.6.2", "is bubblewrap 0.6.2, and 0.7 or newer is needed")]
+    [InlineData("echo bubblewrap 0.6.2", "is bubblewrap 0.6.2, but 0.7 or newer is required")]
     [InlineData("echo something else", "is not bubblewrap")]
     [InlineData("exit 1", "is not bubblewrap")]
     [InlineData("echo bubblewrap 0.7.0", null)]

@@ -41,7 +41,7 @@ public sealed class CgroupScopeTests : IDisposable
 
     private (CgroupScope Scope, string[] Held) Held()
     {
-        Assert.SkipWhen(_tree is null, "control groups are not writable here");
+        Assert.SkipWhen(_tree is null, "control groups are not writable");
         var scope = CgroupScope.Create(_tree, "step-1", SandboxProfile.Find("prod-critical")!.Limits);
         string[] held = [.. _tree.Folders.Values.Distinct().Select(folder => $"{folder}/step-1/held")];
         foreach (var folder in held) Directory.CreateDirectory(folder);

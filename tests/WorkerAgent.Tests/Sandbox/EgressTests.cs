@@ -95,8 +95,8 @@ public sealed class EgressTests(SandboxFixture sandbox) : IClassFixture<SandboxF
     [InlineData("169.254.169.254:80", "link-local")]
     [InlineData("[fe80::1]:80", "link-local")]
     [InlineData("[fd00:ec2::254]:80", "metadata")]
-    [InlineData("0.0.0.0:80", "no address")]
-    [InlineData("255.255.255.255:80", "no single host")]
+    [InlineData("0.0.0.0:80", "an unspecified address")]
+    [InlineData("255.255.255.255:80", "not a unicast address")]
     public async Task RefusedAddress_StopsTheStep(string target, string why)
     {
         var end = await Run([target], "true", allow: "");

@@ -47,7 +47,7 @@ public sealed class ExhaustedProcessTests
             SpinWait.SpinUntil(() => proxy.Problem is not null, SandboxFixture.Generous).ShouldBeTrue();
         });
 
-        proxy.Problem.ShouldStartWith("connections of the step wait: ");
+        proxy.Problem.ShouldStartWith("the step's connections are delayed: ");
         using var reached = await target.AcceptSocketAsync().WaitAsync(SandboxFixture.Generous);
         await step.SendAsync("hello"u8.ToArray());
         var received = new byte[5];

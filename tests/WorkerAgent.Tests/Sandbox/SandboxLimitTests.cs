@@ -155,7 +155,7 @@ public sealed class SandboxLimitTests(SandboxFixture sandbox) : IClassFixture<Sa
             System.Net.Sockets.ProtocolType.Unspecified
         );
         door.Bind(new System.Net.Sockets.UnixDomainSocketEndPoint(folder.Path + "/door"));
-        new WritablePaths([]).Refusal(folder.Path + "/door").ShouldNotBeNull().ShouldContain("neither a folder nor a file");
+        new WritablePaths([]).Refusal(folder.Path + "/door").ShouldNotBeNull().ShouldContain("neither a directory nor a file");
     }
 
     [Fact]

@@ -91,7 +91,7 @@ public sealed class SlackKind : IConnectorKind
         json.Texts(
             "text",
             ("type", "mrkdwn"),
-            ("text", $"Decide until <!date^{details.ExpiresAt.ToUnixTimeSeconds()}^{{date_short_pretty}}, {{time}}|{until:u}>")
+            ("text", $"Review by <!date^{details.ExpiresAt.ToUnixTimeSeconds()}^{{date_short_pretty}}, {{time}}|{until:u}>")
         );
         json.WriteEndObject();
     }

@@ -58,7 +58,7 @@ public sealed class AwsLoginTests(RealVault vault) : IClassFixture<RealVault>, I
     [InlineData("container-relative", "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "/garbled", "contains no credentials")]
     [InlineData("container-relative", "AWS_CONTAINER_ENDPOINT", null, "Also set CAVRA_VAULT__AWS_CONTAINER_ENDPOINT")]
     [InlineData("container-full", "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", null, "HTTP 401")]
-    [InlineData("container-full", "AWS_CONTAINER_CREDENTIALS_FULL_URI", "not an address", "must be an https address")]
+    [InlineData("container-full", "AWS_CONTAINER_CREDENTIALS_FULL_URI", "not an address", "must be an https URL")]
     [InlineData("instance-setting", "AWS_EC2_METADATA_DISABLED", "true", "no source is configured")]
     public async Task WrongConfiguration_FailsWithTheReasonAndNoSecret(string source, string name, string? value, string expected)
     {
