@@ -156,7 +156,7 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
         if (program.Dynamic)
         {
             var from = program.Text.Length == 0 ? "" : $" from {program.Text}";
-            Hide(OpaqueKinds.DynamicProgram, $"the program's name is computed{from} when it runs");
+            Hide(OpaqueKinds.DynamicProgram, $"the program name is computed{from} at run time");
         }
         else
         {
@@ -170,7 +170,7 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
     private void Add(string path, IReadOnlyList<ShellWord> arguments, CommandOrigin origin, bool isFunction = false)
     {
         if (path.Length == 0 || path.Any(c => c is <= ' ' or > '~'))
-            Hide(OpaqueKinds.LookAlike, "the program's name holds blanks, control characters or letters outside ASCII");
+            Hide(OpaqueKinds.LookAlike, "the program name contains spaces, control characters or non-ASCII letters");
         var program = InnerCommands.NameOf(path);
         var sql = SqlArguments.Find(program, arguments, origin == CommandOrigin.Script, out var hidden);
         if (hidden is not null)
@@ -204,15 +204,15 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
         else if (program is "docker" or "podman" or "kubectl" or "oc")
             AddCommand(RemoteCommand.OfExec(program, arguments), CommandOrigin.Script);
         else if (program is "eval" or "." or "source" or "alias" or "fc")
-            Hide(OpaqueKinds.HiddenScript, $"{program} runs text that policy cannot read");
+            Hide(OpaqueKinds.HiddenScript, $"{program} runs code that policy cannot inspect");
         else if (program is "export" or "readonly" or "declare" or "typeset" or "local")
             CheckVariables(arguments.Select(a => a.Text.Split('=', '[', '+')[0]));
         else if (program == "read" || (program == "printf" && HasOption(arguments.Take(1), 'v')))
             CheckVariables(arguments.Select(a => a.Text.Split('[')[0]));
         else if (program == "hash" && HasOption(arguments, 'p'))
-            Hide(OpaqueKinds.Environment, "hash -p changes which program a name starts");
+            Hide(OpaqueKinds.Environment, "hash -p changes which program a command name runs");
         else if ((program == "jobs" && HasOption(arguments, 'x')) || (program is "mapfile" or "readarray" && HasOption(arguments, 'C')))
-            Hide(OpaqueKinds.HiddenScript, $"{program} runs a command that policy cannot read");
+            Hide(OpaqueKinds.HiddenScript, $"{program} runs a command that policy cannot inspect");
         else if (program == "trap" && arguments.Count > 1)
             AddText(arguments[0], inherited: functions);
         else if (isOnHosts && BecomeWords.IsBecome(program) && BecomeWords.Of(program, arguments) is { } become)
@@ -239,9 +239,9 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
             program == "env"
             && arguments.Any(a => a.Text.StartsWith("-S", StringComparison.Ordinal) || a.Text.StartsWith("--split-string", StringComparison.Ordinal))
         )
-            Hide(OpaqueKinds.HiddenScript, "env -S splits a text into a command");
+            Hide(OpaqueKinds.HiddenScript, "env -S builds a command from a string");
         if (program is "flock" or "runuser" && arguments.Any(a => a.Text is "-c" or "--command"))
-            Hide(OpaqueKinds.HiddenScript, $"{program} hands a text to a shell");
+            Hide(OpaqueKinds.HiddenScript, $"{program} passes a string to a shell");
         var inner = wrapper.InnerIndex(arguments, out var assigned);
         CheckVariables(assigned);
         if (inner < 0)
@@ -292,7 +292,7 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
         }
 
         if (origin == CommandOrigin.Script || arguments.Any(a => a.Dynamic))
-            Hide(OpaqueKinds.HiddenScript, "a shell reads its commands from its input");
+            Hide(OpaqueKinds.HiddenScript, "a shell reads its commands from standard input");
     }
 
     /// <summary>What runs on another machine is judged like what runs here.</summary>
@@ -300,11 +300,11 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
     {
         var remote = RemoteCommand.OfSsh(arguments, out var local);
         if (local)
-            Hide(OpaqueKinds.HiddenScript, "an option of ssh starts a program on this machine");
+            Hide(OpaqueKinds.HiddenScript, "an ssh option starts a local program");
         if (remote is { } text)
             AddText(text);
         else if (origin == CommandOrigin.Script)
-            Hide(OpaqueKinds.HiddenScript, "ssh hands its input to a shell on another machine");
+            Hide(OpaqueKinds.HiddenScript, "ssh passes its standard input to a remote shell");
     }
 
     private void AddShellText(IReadOnlyList<ShellWord> arguments, int index, bool isBash)
@@ -318,7 +318,7 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
     private void AddText(ShellWord text, bool isBash = false, ImmutableHashSet<string>? inherited = null)
     {
         if (text.Dynamic)
-            Hide(OpaqueKinds.HiddenScript, "a shell runs a text that is computed when it runs");
+            Hide(OpaqueKinds.HiddenScript, "a shell runs a string that is computed at run time");
         else
             AddScript(text.Text, isBash, inherited);
     }
@@ -328,7 +328,7 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
         foreach (var name in names)
         {
             if (DecidesPrograms.Contains(name) || name.StartsWith("LD_", StringComparison.Ordinal))
-                Hide(OpaqueKinds.Environment, $"it sets {name}, which changes what programs run");
+                Hide(OpaqueKinds.Environment, $"it sets {name}, which affects which programs run");
         }
     }
 

@@ -65,7 +65,7 @@ internal sealed partial class ScriptReader
             return operation;
         }
 
-        throw new ScriptException("a redirection cannot be read");
+        throw new ScriptException("a redirection cannot be parsed");
     }
 
     private void ReadHereDocuments()

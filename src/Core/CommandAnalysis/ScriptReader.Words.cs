@@ -177,7 +177,7 @@ internal sealed partial class ScriptReader
                 ReadEscapedQuotes(word);
                 break;
             case '\'' when !quoted:
-                throw new ScriptException("it uses $'...' quoting, which only bash knows; start the script with #!/bin/bash");
+                throw new ScriptException("it uses $'...' quoting, which requires bash; start the script with #!/bin/bash");
             case '"' when !quoted:
                 _at++;
                 ReadDoubleQuotes(word);

@@ -48,7 +48,7 @@ internal sealed partial class ScriptReader
             {
                 Finish(command);
                 if (end != End.Parenthesis)
-                    throw new ScriptException("a parenthesis closes that was not opened");
+                    throw new ScriptException("a closing parenthesis has no matching opening parenthesis");
                 _at++;
                 return;
             }
@@ -155,7 +155,7 @@ internal sealed partial class ScriptReader
         }
 
         if (command.Words.Count > 0)
-            throw new ScriptException("a parenthesis opens where no command starts");
+            throw new ScriptException("an opening parenthesis appears where a command cannot start");
         ReadCommands(End.Parenthesis);
     }
 
@@ -241,12 +241,12 @@ internal sealed partial class ScriptReader
         ReadWord(out _);
         SkipLines();
         if (ReadWord(out _).Text != "in")
-            throw new ScriptException("a case has no in");
+            throw new ScriptException("a case statement is missing 'in'");
         while (true)
         {
             SkipLines();
             if (_at >= _text.Length)
-                throw new ScriptException("a case has no esac");
+                throw new ScriptException("a case statement is missing 'esac'");
             if (_text.AsSpan(_at).StartsWith("esac", StringComparison.Ordinal))
             {
                 _at += 4;

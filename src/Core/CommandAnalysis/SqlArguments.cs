@@ -22,9 +22,9 @@ internal static class SqlArguments
         if (arguments.Any(a => syntax.ReadOption(a.Text).Kind == OptionKind.File))
             hidden = "SQL is read from a file";
         if (texts.Exists(text => text.Dynamic))
-            hidden = "SQL is computed when it runs";
+            hidden = "SQL is computed at run time";
         if (texts.Count == 0 && inScript && !arguments.Any(a => a.Text is "-l" or "--list" or "--version" or "-V" or "--help" or "-?"))
-            hidden ??= "SQL is read from the input";
+            hidden ??= "SQL is read from standard input";
         var kinds = new HashSet<string>(StringComparer.Ordinal);
         foreach (var text in texts)
             SqlStatements.Collect(text.Text, syntax.Dialect, kinds);

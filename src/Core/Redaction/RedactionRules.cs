@@ -70,7 +70,7 @@ public sealed class RedactionRules
         var colon = line.IndexOf(':', StringComparison.Ordinal);
         var id = colon < 0 ? "" : line[..colon].TrimEnd();
         if (id.Length is 0 or > MaxId || !id.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.'))
-            throw new PatternException($"'id: pattern' is expected; an id has 1 to {MaxId} letters, digits, '_', '-', '.'");
+            throw new PatternException($"expected 'id: pattern', where the ID has 1 to {MaxId} letters, digits, '_', '-' or '.'");
         return PatternReader.Read(id, line[(colon + 1)..].TrimStart());
     }
 }

@@ -25,8 +25,8 @@ public sealed record WrittenSecret(int Line, int Column, string Kind)
     private static readonly string[] NoPasswords = ["password", "passwd", "pass", "secret", "token", "pw", "none", "null", "true", "false", "%s"];
 
     /// <summary>What to do about it.</summary>
-    public const string Advice = "Store it as a credential, name that under 'credentials', and replace it where it is in use: whoever may read this has it. "
-        + "If it is none, write 'gitleaks:allow' behind it or in the line above";
+    public const string Advice = "Save it as a credential, list it under 'credentials', and rotate it, because anyone who can read this text has "
+        + "seen it. If it is not a secret, add 'gitleaks:allow' at the end of the line or on the line above";
 
     /// <summary>Finds those of a text, one a line.</summary>
     public static IEnumerable<WrittenSecret> Find(string text)
@@ -43,7 +43,7 @@ public sealed record WrittenSecret(int Line, int Column, string Kind)
     }
 
     /// <summary>What stands there, and what to do about it.</summary>
-    public string Message => $"{Kind} stands here. {Advice}.";
+    public string Message => $"Found {Kind}. {Advice}.";
 
     /// <inheritdoc/>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"line {Line}, column {Column}: {Message}");

@@ -122,8 +122,8 @@ internal sealed class ReadOnlyProof
         else
         {
             _obstacle ??= arguments.Any(a => a.Dynamic) && ProgramRules.Knows(program)
-                ? $"an argument of {program} is computed when the step runs and could become an option or an action"
-                : $"{Shorten(program)} is not known to only read with these arguments";
+                ? $"an argument of {program} is computed at run time and could become an option or an action"
+                : $"{Shorten(program)} is not known to be read-only with these arguments";
         }
     }
 

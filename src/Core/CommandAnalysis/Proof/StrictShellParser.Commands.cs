@@ -105,7 +105,8 @@ internal sealed partial class StrictShellParser
     private void ParseRedirect(ref InputSource input)
     {
         var descriptor = char.IsAsciiDigit(Current) || Current == '&' ? _text[_at++] : '\0';
-        Require(Current == '<' ? descriptor is '\0' or '0' : descriptor is '\0' or '1' or '2' or '&', "a redirection of another descriptor");
+        Require(Current == '<' ? descriptor is '\0' or '0' : descriptor is '\0' or '1' or '2' or '&',
+            "a redirection of an unsupported file descriptor");
         if (Current == '<')
         {
             var source = ParseInput();
@@ -114,7 +115,7 @@ internal sealed partial class StrictShellParser
         else if (Take(">&"))
         {
             SkipBlanks();
-            Require(ParseWord().Literal is "1" or "2", "a redirection of another descriptor");
+            Require(ParseWord().Literal is "1" or "2", "a redirection of an unsupported file descriptor");
         }
         else
         {

@@ -27,7 +27,8 @@ internal sealed partial class StrictShellParser
         Require(_at > start, "unexpected shell syntax");
         Require(!IsAt("\\\n") || Peek(2) is ' ' or '\t', "a line continuation inside a word");
         // Bash reads 12>x as a descriptor and {name}>x as an assignment to name.
-        Require(Current is not ('<' or '>') || (brace < 0 && !_text[start.._at].All(char.IsAsciiDigit)), "a redirection of another descriptor");
+        Require(Current is not ('<' or '>') || (brace < 0 && !_text[start.._at].All(char.IsAsciiDigit)),
+            "a redirection of an unsupported file descriptor");
         var braced = brace < 0 ? "" : _text[brace.._at];
         var expandsBraces = braced.Contains(',', StringComparison.Ordinal) || braced.Contains("..", StringComparison.Ordinal);
         // Brace expansion runs first and can join a dollar sign with the text after the braces.
@@ -66,7 +67,7 @@ internal sealed partial class StrictShellParser
                 pieces.Add(new WordPiece(PieceKind.Pattern, IsQuoted: false));
                 break;
             default:
-                Require(char.IsAscii(c), "an unquoted character outside ASCII");
+                Require(char.IsAscii(c), "an unquoted non-ASCII character");
                 var start = _at - 1;
                 while (char.IsAsciiLetterOrDigit(Current) || Current is '-' or '/' or '.' or '_')
                     _at++;

@@ -121,13 +121,13 @@ public sealed record CaseAnswer(PolicyDecision Decision, string? Quorum)
     public string? Mismatch(PolicyCase expected, string verdict)
     {
         if (Verdict != verdict)
-            return $"expected {verdict}, is {Verdict}: {Decision.Reason}";
+            return $"expected {verdict}, got {Verdict}: {Decision.Reason}";
         if (Verdict is "allow")
             return null;
         if (expected.Rule is { } rule && Decision.Rules.All(r => r.Id != rule))
-            return $"expected rule {rule}, but the reasons are {string.Join(", ", Decision.Rules.Select(r => r.Id))}";
+            return $"expected rule {rule}, but the matching rules are {string.Join(", ", Decision.Rules.Select(r => r.Id))}";
         return Verdict == "deny" || expected.Approval is not { } people || people == Quorum ? null
-            : $"expected {people} to be asked, but it is {Quorum ?? "nobody by a requirement"}";
+            : $"expected approval by {people}, got {Quorum ?? "no approval requirement"}";
     }
 
     /// <summary>The verdict in the word that tables of cases use.</summary>

@@ -19,28 +19,32 @@ public static class PolicyCases
     private static readonly Shape Words = new ListShape("Words.", new WordShape("A word.", 20_000), 0, 200);
 
     private static readonly MapShape Case = new("A case.",
-        new FieldShape("command", new EitherShape("Arguments, or the script of a shell: true step.", Words, new TextShape("A script.", 20_000, Multiline: true)), true),
-        new FieldShape("verdicts", new ListShape("One for each column.", new ChoiceShape("What policy says.", "allow", "approval", "keys", "deny"), 4, 4), true),
-        new FieldShape("rule", new TextShape("A rule among the reasons.", 128)),
-        new FieldShape("approval", new TextShape("Who must agree wherever people are asked.", 500)),
-        new FieldShape("blast_radius", new ChoiceShape("Its blast radius.", "low", "medium", "high")),
-        new FieldShape("destructive", new BooleanShape("Its author says that it destroys something.")),
-        new FieldShape("irreversible", new BooleanShape("It cannot be undone.")),
-        new FieldShape("hosts", new BooleanShape("It runs on hosts of the inventory.")),
-        new FieldShape("as", new TextShape("The account that it becomes there.", 64)),
+        new FieldShape("command", new EitherShape(
+            "The argument list, or the script for a step with shell: true.", Words, new TextShape("A script.", 20_000, Multiline: true)), true),
+        new FieldShape("verdicts", new ListShape("One expected verdict per column.", new ChoiceShape(
+            "The expected policy verdict.", "allow", "approval", "keys", "deny"), 4, 4), true),
+        new FieldShape("rule", new TextShape("A rule that is expected to match.", 128)),
+        new FieldShape("approval", new TextShape("The expected approval quorum in profiles that require approval.", 500)),
+        new FieldShape("blast_radius", new ChoiceShape("The step's blast radius.", "low", "medium", "high")),
+        new FieldShape("destructive", new BooleanShape("Whether the step is marked destructive.")),
+        new FieldShape("irreversible", new BooleanShape("Whether the step is irreversible.")),
+        new FieldShape("hosts", new BooleanShape("Whether the step runs on inventory hosts.")),
+        new FieldShape("as", new TextShape("The user that the step runs as on its hosts.", 64)),
         new FieldShape("network", Words),
-        new FieldShape("on", new ListShape("The hosts that it runs on: a name and labels.", new TableShape("A host.", new TextShape("A value.", 256), 64), 1, 100)),
-        new FieldShape("requester", new MapShape("Who asks.",
-            new FieldShape("name", new TextShape("The name.", 256)),
-            new FieldShape("kind", new ChoiceShape("What asks.", "person", "account", "agent", "schedule", "hook")),
+        new FieldShape("on", new ListShape(
+            "The step's hosts, each with a name and labels.", new TableShape("A host.", new TextShape("A value.", 256), 64), 1, 100)),
+        new FieldShape("requester", new MapShape("The requester of the run.",
+            new FieldShape("name", new TextShape("The requester's name.", 256)),
+            new FieldShape("kind", new ChoiceShape("The type of requester.", "person", "account", "agent", "schedule", "hook")),
             new FieldShape("groups", Words))),
-        new FieldShape("ticket", new TextShape("The ticket.", 128)),
-        new FieldShape("at", new TextShape("When, such as 2026-12-18T15:00:00+01:00.", 40)));
+        new FieldShape("ticket", new TextShape("The ticket ID.", 128)),
+        new FieldShape("at", new TextShape("The time of the request, such as 2026-12-18T15:00:00+01:00.", 40)));
 
     private static readonly MapShape Table = new("Cases.",
-        new FieldShape("version", new IntegerShape("Version of this format.", 1, 1), true),
-        new FieldShape("columns", new ListShape("The profiles of the verdicts.", new TextShape("A profile.", 64), 4, 4, Unique: true)),
-        new FieldShape("cases", new ListShape("The cases.", Case, 0, 5000), true));
+        new FieldShape("version", new IntegerShape("The file format version.", 1, 1), true),
+        new FieldShape("columns", new ListShape(
+            "The profiles that the verdicts apply to, in order.", new TextShape("A profile.", 64), 4, 4, Unique: true)),
+        new FieldShape("cases", new ListShape("The test cases.", Case, 0, 5000), true));
 
     /// <summary>Reads a table; null with the problems when anything in it is wrong.</summary>
     public static ImmutableArray<PolicyCase>? Read(string text, out IReadOnlyList<RunbookProblem> problems)
@@ -53,7 +57,7 @@ public static class PolicyCases
             new ShapeChecker(list).Check(root, Table, "");
         if (!list.Any && new RawReader((RawMap)root!).Texts("columns") is { IsEmpty: false } columns
             && !columns.SequenceEqual(Columns.Select(c => EnvironmentProfiles.Of(c).Name)))
-            list.Add(Mark.Start, "columns", $"The columns are {string.Join(", ", Columns.Select(c => EnvironmentProfiles.Of(c).Name))}.");
+            list.Add(Mark.Start, "columns", $"The columns must be {string.Join(", ", Columns.Select(c => EnvironmentProfiles.Of(c).Name))}.");
         ImmutableArray<PolicyCase> cases = list.Any ? []
             : [.. new RawReader((RawMap)root!).List("cases").OfType<RawMap>().Select((c, i) => Of(c, i, list))];
         problems = list.Any ? list.ToList() : [];
@@ -66,9 +70,10 @@ public static class PolicyCases
         var at = UsualTime;
         if (read.Text("at") is { } moment
             && !DateTimeOffset.TryParse(moment, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out at))
-            problems.Add(row["at"]!.Mark, $"cases[{index}].at", $"{moment} is no moment such as 2026-12-18T15:00:00+01:00.");
+            problems.Add(row["at"]!.Mark, $"cases[{index}].at",
+                $"{moment} is not a valid timestamp. Use a format such as 2026-12-18T15:00:00+01:00.");
         foreach (var host in read.List("on").OfType<RawMap>().Where(h => h["name"] is not RawScalar))
-            problems.Add(host.Mark, $"cases[{index}].on", "A host has a name.");
+            problems.Add(host.Mark, $"cases[{index}].on", "Each host requires a name.");
         return new PolicyCase(row, at);
     }
 }

@@ -24,9 +24,9 @@ public static class EmergencyJudge
         PolicyData data, SessionPlan plan, ChangeRequest change, string reason, EvaluationBudget budget)
     {
         if (data.Emergencies.IsEmpty)
-            return Refuse($"Nobody may change anything alone here: {data.Source} has no `emergencies`.");
+            return Refuse($"Emergency changes are not enabled: {data.Source} has no `emergencies` section.");
         if (change.Kind != SessionSource.Person || change.Person != change.Requester)
-            return Refuse("Only a person who is on call may, and no program or agent for them.");
+            return Refuse("Only an on-call engineer can make an emergency change. Service accounts and AI agents cannot.");
         var own = ListRules(data, change);
         if (own.Count == 0)
             return Refuse($"You are not on call for {string.Join(" or ", data.Emergencies.Select(e => e.OnCall).Distinct(StringComparer.Ordinal))}.");
@@ -39,11 +39,12 @@ public static class EmergencyJudge
             var problem = FindProblem(rule, scope, data, plan, [.. steps[true]]);
             var hit = new RuleHit(
                 RuleId,
-                $"{change.Requester} is on call for {rule.OnCall} and makes this change alone: {reason} ({place}). It is reviewed afterwards.");
+                $"{change.Requester} is on call for {rule.OnCall} and is making this emergency change without a second approver: {reason} ({place}). "
+                    + "It will be reviewed afterward.");
             var excluded = steps[false].Where(step => !scope.Covers(step, changes: false)).Select(step => step.Number);
             results.Add(problem is null ? (new(hit) { ExcludedSteps = [.. excluded] }, null) : (null, problem));
             if (budget.IsExceeded)
-                return (null, Refusal.Of(EvaluationBudget.ErrorCode, $"The condition of {place} cannot be decided: {EvaluationBudget.Problem}."));
+                return (null, Refusal.Of(EvaluationBudget.ErrorCode, $"The condition of {place} cannot be evaluated: {EvaluationBudget.Problem}."));
         }
 
         return results.Select(r => r.Grant).OfType<EmergencyGrant>().MinBy(g => g.ExcludedSteps.Count) is { } widest
@@ -73,20 +74,20 @@ public static class EmergencyJudge
         plan.Steps.Where(s => s is { Omitted: null, Ask: null }).ToLookup(s => !ReadingProof.ChangesNothing(s, plan.EnvironmentProfile, data));
 
     private static (EmergencyGrant?, Refusal?) Refuse(string why) =>
-        (null, Refusal.Of("emergency_refused", why + " Start it without an emergency, and others are asked."));
+        (null, Refusal.Of("emergency_refused", why + " To request normal approval, start the run without declaring an emergency."));
 
     private static string? FindProblem(Emergency rule, EmergencyScope scope, PolicyData data, SessionPlan plan, List<PlannedStep> changes)
     {
         var hosts = AffectedHosts.ListForSteps(plan, changes).Count();
         if (hosts > rule.Hosts)
-            return $"It changes {hosts} hosts, and alone you may change {rule.Hosts} (emergency {rule.Id}).";
+            return $"The run changes {hosts} hosts, but the limit for an emergency change is {rule.Hosts} (emergency {rule.Id}).";
         if (changes.Find(s => s.Irreversible || s.Rollback is null) is { } final)
-            return $"Step {final.Number} ({final.Name}) has no rollback, and alone you may only do what can be undone.";
+            return $"Step {final.Number} ({final.Name}) has no rollback. An emergency change must be reversible.";
         if (changes.Find(s => !scope.Covers(s, changes: true)) is not { } outside)
             return null;
         var isAboutHosts = rule.When.Facts.Any(f => f is ("hosts", _) or ("run", "hosts"));
-        return $"Step {outside.Number} ({outside.Name}) is none that you may do alone: {rule.When.Text} "
-            + $"(emergency {rule.Id}, line {rule.Line} of {data.Source})."
+        return $"Step {outside.Number} ({outside.Name}) does not meet the condition for an emergency change: {rule.When.Text} (emergency {rule.Id}, "
+            + $"line {rule.Line} of {data.Source})."
             + (isAboutHosts && !scope.IsOnHosts(outside, changes: true) ? " A condition about hosts covers only steps that act on those hosts." : "");
     }
 }

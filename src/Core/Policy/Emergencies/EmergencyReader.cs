@@ -17,7 +17,7 @@ internal static class EmergencyReader
             if ((read.Text("id"), read.Text("on_call"), read.Text("when"), read.Int("hosts")) is not ({ } id, { } schedule, { } text, { } hosts))
                 continue;
             if (all.Any(e => e.Id == id))
-                problems.Add(map.Mark, $"emergencies[{i}].id", $"The emergency {id} is given twice.");
+                problems.Add(map.Mark, $"emergencies[{i}].id", $"Duplicate emergency ID {id}.");
             if (RequirementCondition.Parse(text, out var problem, out var column) is not { } when)
             {
                 problems.Add(map["when"]!.Mark, $"emergencies[{i}].when", $"{problem} (character {column})");

@@ -134,7 +134,7 @@ public static partial class PageDraft
             options.Add("# irreversible: true");
         Block(page, options, script);
         if (command.NoRollback is { } why)
-            page.Append(CultureInfo.InvariantCulture, $"\n> Nothing undoes it: {Line(why)}\n");
+            page.Append(CultureInfo.InvariantCulture, $"\n> No rollback: {Line(why)}\n");
         else if (command.Rollback is { } rollback)
             Undo(page, values.Fill(rollback), text.Split().Except(script.Split(), StringComparer.Ordinal));
         else if (!ReadingProof.Reads(AdHocRunbook.CommandOf(text), PolicyData.Default))
@@ -150,7 +150,7 @@ public static partial class PageDraft
         var isOfThatNight = replaced.Select(word => word.TrimEnd('/').Split('/')[^1])
             .Any(name => name.Length > 0 && rollback.Contains(name, StringComparison.Ordinal));
         if (isOfThatNight)
-            page.Append(CultureInfo.InvariantCulture, $"\n> That time it was undone by {string.Join("\n> ", rollback.Split('\n'))}\n");
+            page.Append(CultureInfo.InvariantCulture, $"\n> Rollback used in the investigation: {string.Join("\n> ", rollback.Split('\n'))}\n");
         Block(page, ["# rollback"], isOfThatNight ? "" : rollback);
     }
 
@@ -174,7 +174,7 @@ public static partial class PageDraft
         var lines = others.Select(c => c.Text ?? c.Runbook!).Distinct(StringComparer.Ordinal).ToList();
         if (lines.Count == 0)
             return;
-        page.Append("\n## Also looked at\n");
+        page.Append("\n## Other commands from the investigation\n");
         foreach (var line in lines)
             page.Append(CultureInfo.InvariantCulture, $"\n> {string.Join("\n> ", line.Split('\n'))}\n");
     }

@@ -64,7 +64,7 @@ public static partial class PageFindings
             foreach (var item in list.OfType<ListItemBlock>())
             {
                 if (list.IsOrdered && !item.Descendants<FencedCodeBlock>().Any())
-                    Add(item.Line + 1, PageFindingKind.Instruction, Cut(item), "a person does it");
+                    Add(item.Line + 1, PageFindingKind.Instruction, Cut(item), "performed manually");
                 Read(item);
                 _before = "";
             }
@@ -77,7 +77,8 @@ public static partial class PageFindings
             {
                 // Pages without marks are the rule; their author is told what is missing.
                 if (code.Info is null or "" && lines.Count > 0 && lines.All(l => KnownPrograms.Begins(l)))
-                    Add(code.Line + 2, PageFindingKind.Text, string.Join('\n', lines), "it looks like a command; mark its block with ```sh to make it one");
+                    Add(code.Line + 2, PageFindingKind.Text, string.Join('\n', lines),
+                        "this looks like a command; mark its code block with ```sh to run it");
                 Show(lines);
                 return;
             }
@@ -93,7 +94,7 @@ public static partial class PageFindings
             var (kind, why) = Judge(typed, block);
             // A runbook puts it as a question before the step.
             if (isRunbook && kind != PageFindingKind.Instruction && PageWords.Condition(_before) is { } condition)
-                why = string.Join("; ", new[] { "people are asked first: " + condition, why }.OfType<string>());
+                why = string.Join("; ", new[] { "asks for confirmation first: " + condition, why }.OfType<string>());
             Add(block.Mark.Line, kind, typed, why, [.. block.Hosts]);
             _doubts.Follow(typed);
             _set.UnionWith(PageValues.SetBy(typed));
@@ -107,21 +108,22 @@ public static partial class PageFindings
             if (!block.IsRollback && _doubts.Of(_before, block.Hosts.Count > 0, block.Fields.Any(f => f.Name == "become")) is { } doubt)
                 return (PageFindingKind.Question, doubt);
             if (PageWords.Condition(_before) is { } condition && !isRunbook)
-                return (PageFindingKind.Question, $"does this hold? {condition}");
+                return (PageFindingKind.Question, $"check whether this condition applies: {condition}");
             if (!block.IsRollback && PageWords.GoesBack(_before))
-                return (PageFindingKind.Question, "is it the way back? Then write `# rollback` at its top");
+                return (PageFindingKind.Question, "if this is a rollback, add `# rollback` at the top of the block");
             if (PageWords.Placeholder(typed) is { } placeholder)
-                return (PageFindingKind.Question, $"{placeholder} looks like a value to fill in; write <{PageWords.NameFor(placeholder)}>");
+                return (PageFindingKind.Question, $"{placeholder} looks like a placeholder; write <{PageWords.NameFor(placeholder)}>");
             if (Example(typed) is { } example)
-                return (PageFindingKind.Question, $"{example} stood in an output on the page; if it is an example, write <{PageWords.NameFor(example)}>");
+                return (PageFindingKind.Question,
+                    $"{example} appears in sample output in this document; if it is an example value, write <{PageWords.NameFor(example)}>");
             if (PageValues.UnsetIn(typed, _set) is { } unset)
-                return (PageFindingKind.Question, $"${unset} is set nowhere before; write <{unset.ToLowerInvariant()}>");
+                return (PageFindingKind.Question, $"${unset} is not set in an earlier block; write <{unset.ToLowerInvariant()}>");
             if (PageWords.Sudo().Match(typed) is { Success: true } sudo)
             {
                 var account = sudo.Groups["account"] is { Success: true } named ? named.Value : "root";
                 return (PageFindingKind.Question, PageWords.SudoElsewhere().IsMatch(typed)
-                    ? "it enters another machine; write `# hosts:` and `# become:` at the top of a block of its own"
-                    : $"sudo: write `# become: {account}` at its top in its place");
+                    ? "it connects to another host; move it to its own block and add `# hosts:` and `# become:` at the top"
+                    : $"replace sudo with `# become: {account}` at the top of the block");
             }
 
             var reads = ReadingProof.Reads(AdHocRunbook.CommandOf(PageValues.WithoutGaps(typed)), policy);

@@ -23,23 +23,24 @@ internal sealed class AutoApproval(EnvironmentProfile profile, PolicyData policy
         if (planned.Decision.TwoKey)
             return new RuleHit("gate.two-key", $"Step {planned.Number} needs two approvals: {planned.Decision.Reason}");
         if (planned.Critical)
-            return new RuleHit("gate.critical", $"Step {planned.Number} is critical; a human always decides it.");
+            return new RuleHit("gate.critical", $"Step {planned.Number} is critical and always requires approval.");
         if (ReviewedPreview.Of(planned.Decision) is not null)
             return null;
         if (planned.Decision.Verdict == Verdict.RequireApproval)
             return planned.Decision.Rules[0];
         if (_environment == TargetEnvironment.Prod)
             return policy.ReadsUnasked(profile) && Reads(planned, step) ? null
-                : new RuleHit("gate.prod", "In prod nothing is approved automatically.");
+                : new RuleHit("gate.prod", "Auto-approval is disabled in prod.");
         if (planned.BlastRadius > BlastRadius.Medium)
-            return new RuleHit("gate.high-blast", $"Step {planned.Number} has high blast radius.");
+            return new RuleHit("gate.high-blast", $"Step {planned.Number} has a high blast radius.");
         if (IsConfident(step))
             return UnprovenReads.FindObstacle(planned, profile, policy);
         return Reads(planned, step)
             ? null
             : UnprovenReads.Explain(planned, profile, policy) ?? new RuleHit(
                 "gate.below-confidence",
-                $"Step {planned.Number}: confidence {Text(step.ConfidenceScore)} is below the threshold {Text(step.AutoApproveThreshold)}."
+                $"Step {planned.Number} requires approval: confidence {Text(step.ConfidenceScore)} is below the threshold "
+                    + $"{Text(step.AutoApproveThreshold)} for auto-approval."
             );
     }
 
@@ -51,12 +52,12 @@ internal sealed class AutoApproval(EnvironmentProfile profile, PolicyData policy
         var name = _environment.WireName();
         var changing = covered.Where(s => _environment != TargetEnvironment.Prod && IsConfident(s.Step)).ToList();
         if (changing.Count == 0)
-            return new RuleHit(RuleHit.Reads, $"Approved automatically: it only reads, environment {name}.");
+            return new RuleHit(RuleHit.Reads, $"Approved automatically: read-only, environment {name}.");
         var least = changing.MinBy(s => s.Step.ConfidenceScore - s.Step.AutoApproveThreshold).Step;
         return new RuleHit(
             Rule,
-            $"Approved automatically: confidence {Text(least.ConfidenceScore)} reaches the threshold {Text(least.AutoApproveThreshold)}, "
-                + $"blast radius at most {changing.Max(s => s.Planned.BlastRadius).WireName()}, environment {name}."
+            $"Approved automatically: confidence {Text(least.ConfidenceScore)} meets the threshold {Text(least.AutoApproveThreshold)}, blast radius "
+                + $"at most {changing.Max(s => s.Planned.BlastRadius).WireName()}, environment {name}."
         );
     }
 

@@ -30,7 +30,7 @@ internal sealed class GatePlanner(
     public ImmutableArray<PlannedGate> Plan(ValidationMode mode) => mode switch
     {
         ValidationMode.PerStep =>
-            [.. Units().Select(u => Unit(u, new RuleHit("gate.per-step", "per_step: every step is decided before it runs."), isAsked))],
+            [.. Units().Select(u => Unit(u, new RuleHit("gate.per-step", "Every step requires approval (approval mode: per_step)."), isAsked))],
         ValidationMode.PerPhase => PerPhase(),
         ValidationMode.CriticalOnly => [.. Units().Select(u => Unit(u, null))],
         _ => FinalOnly(),
@@ -51,7 +51,7 @@ internal sealed class GatePlanner(
         if (first >= 0)
         {
             var covered = known[first..];
-            var why = new RuleHit("gate.once", "Decided once: every step that is known before the start.");
+            var why = new RuleHit("gate.once", "One approval covers every step that is known before the run starts.");
             gates = gates.Append(Over(covered, [.. covered.Select(s => s.Planned.Number)], covered[0].Planned.Number, why));
         }
 
@@ -70,7 +70,7 @@ internal sealed class GatePlanner(
             var name = phase.Key.WireName();
             if (together.Count > 0)
             {
-                var why = new RuleHit("gate.per-phase", $"per_phase: the {name} phase is decided before it starts.");
+                var why = new RuleHit("gate.per-phase", $"The {name} phase requires approval before it starts (approval mode: per_phase).");
                 var known = phase.Where(s => !IsLate(s) && !IsPreviewed(s)).Select(s => s.Planned.Number);
                 gates.Add(Over(together, [.. known], phase.First().Planned.Number, why));
             }
@@ -85,7 +85,7 @@ internal sealed class GatePlanner(
     {
         if (steps.Count == 0)
             return [];
-        var why = new RuleHit("gate.final-only", "final_only: the session is decided once, after the last step.");
+        var why = new RuleHit("gate.final-only", "The run requires one approval, after the last step (approval mode: final_only).");
         var final = Over(steps, [steps[^1].Planned.Number], count + 1, why, isAsked);
         return [.. Units().Where(u => u.Exists(s => IsDecidedBefore(s.Planned))).Select(u => Unit(u, null)), final];
     }
@@ -122,7 +122,7 @@ internal sealed class GatePlanner(
     {
         if (unit is [var only])
             return Own(only, why, asksPeople);
-        var together = new RuleHit("gate.per-group", $"{unit[0].Step.Wave!.Name}: decided once, before the first host.");
+        var together = new RuleHit("gate.per-group", $"{unit[0].Step.Wave!.Name}: requires one approval, before the first host.");
         return Over(unit, [.. unit.Select(s => s.Planned.Number)], unit[0].Planned.Number, together, asksPeople);
     }
 

@@ -35,9 +35,9 @@ public static class PlanAudience
     private static Refusal Unsatisfiable(PlannedGate gate, QuorumExpression quorum, string requester, IReadOnlyCollection<Subject> directory)
     {
         var eligible = QuorumJudge.Eligible(quorum, directory, requester);
-        var who = eligible.IsEmpty ? "nobody else qualifies" : $"besides you only {string.Join(", ", eligible)} could help";
+        var who = eligible.IsEmpty ? "no one else is eligible" : $"the only other eligible approvers are {string.Join(", ", eligible)}";
         return Refusal
-            .Of("quorum_unsatisfiable", $"The gate for step {string.Join(", ", gate.StepNumbers)} needs {quorum.Text}, which cannot be met: {who}.")
+            .Of("quorum_unsatisfiable", $"Approval of step {string.Join(", ", gate.StepNumbers)} requires {quorum.Text}, which cannot be met: {who}.")
             .With("quorum", quorum.Text);
     }
 }

@@ -46,12 +46,12 @@ public static class PlanCompiler
             problems.Add(hosts);
         problems.AddRange(planner.ConditionProblems.Select(p => Refusal.Of(
             p.Value == EvaluationBudget.Problem ? EvaluationBudget.ErrorCode : "condition_invalid",
-            $"The condition of step {p.Key} cannot be decided: {p.Value}")));
+            $"The condition of step {p.Key} cannot be evaluated: {p.Value}")));
         if (request.Requirements?.Refusal is { } tooCostly)
             problems.Add(tooCostly);
         problems.AddRange(PlanProblems.Of(request, [.. steps.Where(s => s.Planned.Omitted is null)], planner.ValueProblems, profile));
         if (planner.HasTooManyQuorums)
-            problems.Add(Refusal.Of("quorum_unsatisfiable", "The people whom requirements name for a step are too many to be one quorum."));
+            problems.Add(Refusal.Of("quorum_unsatisfiable", "The approval requirements for a step are too complex to combine into one quorum."));
         var plan = Assemble(request, profile, mode, steps, problems);
         return new CompiledPlan(plan, [.. problems]) { Hosts = PlanFacts.Hosts(plan, request.Hosts) };
     }
@@ -77,7 +77,8 @@ public static class PlanCompiler
         var gates = request.ApproveOnce ? gatePlanner.PlanOnce() : gatePlanner.Plan(mode);
         if (gatePlanner.TooManyQuorums)
             problems.Add(
-                Refusal.Of("quorum_unsatisfiable", "The quorums of the steps that one gate covers are too many to be decided together; use per_step.")
+                Refusal.Of("quorum_unsatisfiable",
+                    "The quorums of these steps are too complex to combine into one approval. Use the approval mode per_step.")
             );
         var plan = new SessionPlan
         {

@@ -16,7 +16,8 @@ internal static class PlanProblems
     public static Refusal EnvironmentNotAllowed(Runbook runbook, ProfileRules profile) =>
         Refusal.Of(
             "environment_not_allowed",
-            $"{runbook.RunbookId} may run in {string.Join(", ", runbook.Environments.Select(e => e.WireName()))}, not with {profile.Name}."
+            $"{runbook.RunbookId} can only run in {string.Join(", ", runbook.Environments.Select(e => e.WireName()))}, so it cannot use the profile "
+                + $"{profile.Name}."
         );
 
     public static Refusal InputsInvalid(ImmutableSortedDictionary<string, ImmutableArray<string>> problems) =>
@@ -29,7 +30,7 @@ internal static class PlanProblems
     public static Refusal? HostsInvalid(IReadOnlyDictionary<int, string> problems) =>
         problems.Count == 0
             ? null
-            : Refusal.Of("hosts_invalid", $"The hosts of step {problems.First().Key}: {problems.First().Value}") with
+            : Refusal.Of("hosts_invalid", $"Step {problems.First().Key}: {problems.First().Value}") with
             {
                 Errors = problems.ToImmutableSortedDictionary(
                     p => $"steps.{p.Key}.hosts",
@@ -65,7 +66,7 @@ internal static class PlanProblems
                 .Concat(step.Network.Select(ReachRules.NetworkProblem))
                 .Concat(
                     step.Targets.Select(t =>
-                        t.Length is 0 or > 256 || t.Any(char.IsControl) ? "A target has 1 to 256 characters and no control characters." : null
+                        t.Length is 0 or > 256 || t.Any(char.IsControl) ? "A target must have 1 to 256 characters and no control characters." : null
                     )
                 )
                 .Concat(
@@ -89,7 +90,7 @@ internal static class PlanProblems
         if (errors.Count == 0)
             return null;
         var (field, first) = errors.First();
-        return Refusal.Of("inputs_invalid", $"With these inputs step {field["steps.".Length..]} cannot run: {first[0]}") with
+        return Refusal.Of("inputs_invalid", $"With these inputs, step {field["steps.".Length..]} cannot run: {first[0]}") with
         {
             Errors = errors.ToImmutable(),
         };
@@ -101,7 +102,7 @@ internal static class PlanProblems
         return unknown.Count == 0
             ? null
             : Refusal
-                .Of("unknown_credential", $"There is no credential {string.Join(", ", unknown)}.")
+                .Of("unknown_credential", $"Credential not found: {string.Join(", ", unknown)}.")
                 .With("credentials", string.Join(",", unknown));
     }
 
@@ -118,9 +119,10 @@ internal static class PlanProblems
             .ToList();
         if (lacking.Count == 0) return null;
         var environment = profile.Environment.WireName();
-        var words = lacking.Select(known => $"{known.Id} (it has one for {string.Join(", ", known.Environments.Keys.Order().Select(e => e.WireName()))})");
+        var words = lacking.Select(known => $"{known.Id} (set for {string.Join(", ", known.Environments.Keys.Order().Select(e => e.WireName()))})");
         return Refusal
-            .Of("credential_scope", $"There is no value for {environment} of {string.Join(", ", words)}: cavra credential put {lacking[0].Id} --scope {environment}")
+            .Of("credential_scope", $"No {environment} value is set for credential {string.Join(", ", words)}. To set one, run: cavra credential put "
+                + $"{lacking[0].Id} --scope {environment}")
             .With("credentials", string.Join(",", lacking.Select(known => known.Id)));
     }
 
@@ -157,7 +159,8 @@ internal static class PlanProblems
         return Refusal
             .Of(
                 "rollback_required",
-                $"{profile.Name} needs a rollback for every step that changes something; missing for step {numbers}. Add one, or mark a step irreversible that nothing can undo."
+                $"{profile.Name} requires a rollback for every step that makes changes, but none is defined for step {numbers}. Add a rollback, or "
+                    + "set irreversible: true if the step cannot be rolled back."
             )
             .With("step_numbers", numbers);
     }

@@ -67,7 +67,7 @@ public static class RepeatedSteps
         var fields = PlannedFields.Shown(together);
         if (places.Length == hosts.Length && alike.All(s => s.Command.Equals(step.Command) && Equals(s.Rollback?.Command, step.Rollback?.Command)))
             return new(together, fields);
-        var note = $"for each of {hosts.Length} hosts, with its own values where those of {step.Repeat!.Hosts[0]} stand: {RangeText.Of(hosts)}";
+        var note = $"for each of {hosts.Length} hosts (the values shown are for {step.Repeat!.Hosts[0]}): {RangeText.Of(hosts)}";
         return new(together, [.. fields.IsDefault ? [] : fields, new NamedValue("repeated", note)]);
     }
 

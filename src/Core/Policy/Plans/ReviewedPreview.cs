@@ -23,7 +23,8 @@ internal static class ReviewedPreview
         if (!isReviewed || EnvironmentProfiles.Of(request.Profile).Environment != TargetEnvironment.Prod
             || PolicyStrictness.Of(own) > 1 || PolicyStrictness.Of(decision) > PolicyStrictness.Of(own) || decision.Rules.Length > own.Rules.Length)
             return decision;
-        var hit = new RuleHit(RuleHit.ReviewedPreview, $"A preview asks nobody here: the commit that brought it was signed ({request.Origin}).");
+        var hit = new RuleHit(RuleHit.ReviewedPreview,
+            $"The preview does not require approval because it comes from a signed commit ({request.Origin}).");
         return decision with { Reason = hit.Reason, Rules = [hit, .. decision.Rules] };
     }
 

@@ -47,7 +47,8 @@ internal sealed class StepPlanner(CompileRequest request, CheckedInputs given)
             _inputs,
             StepTemplates.Needs(step.Command).Union(step.Rollback is { } undo ? StepTemplates.Needs(undo.Command) : [], StringComparer.Ordinal)
         );
-        var connector = StepConnectorTable.Find(step.Connector) ?? throw new NotSupportedException($"this version has no connector {step.Connector}");
+        var connector = StepConnectorTable.Find(step.Connector) ?? throw new NotSupportedException(
+            $"this version does not support the connector {step.Connector}");
         var misplaced = Commands(step).Select(c => connector.ValueProblem(c, known)).FirstOrDefault(p => p is not null);
         if (misplaced is not null)
             ValueProblems[number] = misplaced;
@@ -106,7 +107,7 @@ internal sealed class StepPlanner(CompileRequest request, CheckedInputs given)
             _reading.Add(number);
         else if (request.OnlyReads)
             // What hangs on the answer or the finding of another step is not proven either, so nothing waits for a step that is left out.
-            planned = planned with { Omitted = planned.Omitted ?? "this run only reads", Template = null };
+            planned = planned with { Omitted = planned.Omitted ?? "this run is read-only", Template = null };
         else if (omitted is null && step.Ask is null)
             _changed.UnionWith((hosts.IsDefault ? [] : hosts.Select(h => h.Name)).Concat(step.Wave?.For ?? []));
         // Who only looks disturbs nobody, and is not kept from looking at what another run holds.

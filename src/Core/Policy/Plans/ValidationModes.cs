@@ -19,9 +19,9 @@ public static class ValidationModes
             (ValidationMode.CriticalOnly, TargetEnvironment.Prod) => "critical_only is not allowed in prod; use per_step or per_phase.",
             (ValidationMode.FinalOnly, TargetEnvironment.Prod) => "final_only is not allowed in prod; use per_step or per_phase.",
             (ValidationMode.PerPhase, TargetEnvironment.Prod) when Any(runbook, BlastRadius.High) =>
-                "per_phase is not allowed in prod with a step of high blast radius; use per_step.",
+                "per_phase is not allowed in prod when a step has a high blast radius; use per_step.",
             (ValidationMode.FinalOnly, _) when Any(runbook, BlastRadius.High) || Any(runbook, BlastRadius.Medium) =>
-                "final_only is allowed only when every step has low blast radius, because its steps run before anyone is asked.",
+                "final_only is allowed only when every step has a low blast radius, because the steps run before approval.",
             _ => null,
         };
 

@@ -15,12 +15,12 @@ internal static class OnCallWords
     private static string Of(string name, OnCallNow? schedule)
     {
         if (schedule is null)
-            return $"There is no on-call schedule {name}.";
-        var people = schedule.People.IsEmpty ? $"Nobody is on call for {name}" : $"On call for {name}: {string.Join(", ", schedule.People)}";
+            return $"On-call schedule {name} does not exist.";
+        var people = schedule.People.IsEmpty ? $"No one is on call for {name}" : $"On call for {name}: {string.Join(", ", schedule.People)}";
         var until = schedule.Until is { } end ? $" until {ZoneTime.Show(end, TimeZoneInfo.Utc)}" : "";
         if (schedule.Problem is not { } problem)
             return $"{people}{until}.";
-        var read = schedule.ReadAt is { } at ? $" by the schedule of {ZoneTime.Show(at, TimeZoneInfo.Utc)}, the last known one" : "";
-        return $"{people}{until}{read}; it cannot be read now ({problem}).";
+        var read = schedule.ReadAt is { } at ? $" according to the last known schedule, from {ZoneTime.Show(at, TimeZoneInfo.Utc)}" : "";
+        return $"{people}{until}{read}; the schedule is currently unavailable ({problem}).";
     }
 }

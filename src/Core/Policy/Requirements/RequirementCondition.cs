@@ -59,8 +59,8 @@ internal sealed partial class RequirementCondition
             var known = missing.Known.Order(StringComparer.Ordinal).ToList();
             var near = NearMiss.Find(missing.Word, known);
             column = at + 1 + (missing.Word == member ? name.Length + 1 : 0);
-            problem = $"{missing.Word} is no fact of a change{(missing.Word == member ? $" ({name})" : "")}. "
-                + (near is null ? $"There are {string.Join(", ", known)}." : $"Did you mean {near}?");
+            problem = $"{missing.Word} is not a known field{(missing.Word == member ? $" ({name})" : "")}. "
+                + (near is null ? $"Available fields: {string.Join(", ", known)}." : $"Did you mean {near}?");
             return null;
         }
 
@@ -79,7 +79,7 @@ internal sealed partial class RequirementCondition
         {
             if (_expression.Holds(new(facts, StringComparer.Ordinal) { ["change"] = record }, budget, out problem) == holds)
                 continue;
-            problem ??= "the change record is not known";
+            problem ??= "the change record is unavailable";
             return true;
         }
 

@@ -44,7 +44,7 @@ internal sealed class RequirementEvaluator(PolicyData data, SessionPlan plan, Ch
     {
         null => "",
         { Obstacle: { } obstacle } => $" Change record {change.TicketId} {obstacle}.",
-        { Found: false } => $" There is no change record {change.TicketId}.",
+        { Found: false } => $" Change record {change.TicketId} was not found.",
         { Approved: false } => $" Change record {change.TicketId} is not approved.",
         var record when record.Holds(change.At) => "",
         var record => $" The window of change record {change.TicketId} {DescribeWindow(record, change.At)}.",
@@ -63,23 +63,23 @@ internal sealed class RequirementEvaluator(PolicyData data, SessionPlan plan, Ch
             return null;
         var place = DescribePlace(requirement);
         var lookup = requirement.When.ReadsChange && !budget.IsExceeded ? change.Record?.Problem : null;
-        var note = problem is not null ? $" Its condition cannot be decided, so it counts as met: {lookup ?? problem}."
+        var note = problem is not null ? $" The condition cannot be evaluated, so the requirement applies: {lookup ?? problem}."
             : requirement.When.ReadsChange ? DescribeRecord(change)
             : "";
         if (requirement.Approval is { } quorum)
         {
-            var why = requirement.Reason is { } reason ? $"{reason.TrimEnd('.')}: {quorum.Text} must agree" : $"{quorum.Text} must agree";
+            var why = requirement.Reason is { } reason ? $"{reason.TrimEnd('.')}: {quorum.Text} must approve" : $"{quorum.Text} must approve";
             var hit = new RuleHit(requirement.RuleId, $"{why} ({place}).{OnCallWords.Of(quorum, change.OnCall)}{note}");
             return new(hit, quorum, IsDenial: false) { IsUndecided = problem is not null };
         }
 
         var denied = requirement.Reason!.TrimEnd('.');
         if (requirement.ExceptBreakGlass && change.BreakGlass is { } glass)
-            return new(new(requirement.RuleId, $"{denied}, but the break-glass {glass} is in force ({place})."), null, IsDenial: false);
+            return new(new(requirement.RuleId, $"{denied}, but break-glass {glass} is active ({place})."), null, IsDenial: false);
         var ways = new[]
         {
-            GetEnd(requirement, facts) is { } end ? $"possible again from {ZoneTime.Show(end, requirement.Zone)}" : null,
-            requirement.ExceptBreakGlass ? "a break-glass for the ticket lifts it" : null,
+            GetEnd(requirement, facts) is { } end ? $"allowed again from {ZoneTime.Show(end, requirement.Zone)}" : null,
+            requirement.ExceptBreakGlass ? "break-glass access for the ticket overrides this restriction" : null,
         }.OfType<string>().ToList();
         var until = ways.Count == 0 ? "" : $" {char.ToUpperInvariant(ways[0][0])}{string.Join("; ", ways)[1..]}.";
         return new(new(requirement.RuleId, $"{denied} ({place}).{until}{note}"), null, IsDenial: true) { IsUndecided = problem is not null };

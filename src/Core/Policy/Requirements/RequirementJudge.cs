@@ -39,7 +39,7 @@ public static class RequirementJudge
             if (!budget.IsExceeded)
                 continue;
             var place = evaluator.DescribePlace(demands[^1].Requirement);
-            var detail = $"The condition of {place} cannot be decided for step {step.Number} ({step.Name}): {EvaluationBudget.Problem}.";
+            var detail = $"The condition of {place} cannot be evaluated for step {step.Number} ({step.Name}): {EvaluationBudget.Problem}.";
             return new(found.ToImmutable()) { Refusal = Refusal.Of(EvaluationBudget.ErrorCode, detail) };
         }
 

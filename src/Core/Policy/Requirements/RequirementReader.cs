@@ -17,7 +17,7 @@ internal static class RequirementReader
             if (One(map, path, problems) is not { } requirement)
                 continue;
             if (requirements.Any(r => r.Id == requirement.Id))
-                problems.Add(map.Mark, path + ".id", $"The requirement {requirement.Id} is given twice.");
+                problems.Add(map.Mark, path + ".id", $"Duplicate requirement ID {requirement.Id}.");
             if (requirement.When.FindImpossiblePart() is { } problem)
                 impossible.Add(map["when"]!.Mark, path + ".when", problem, ImpossibleConditions.ErrorCode);
             requirements.Add(requirement);
@@ -35,7 +35,7 @@ internal static class RequirementReader
             return null;
         if (deny is null == approval is null)
         {
-            problems.Add(map.Mark, path, "A requirement has either approval, with who must agree, or deny, with the reason.");
+            problems.Add(map.Mark, path, "A requirement must have exactly one of approval (the required approvers) or deny (the reason for denial).");
             return null;
         }
 
@@ -49,7 +49,7 @@ internal static class RequirementReader
         if (approval is not null && !QuorumExpression.TryParse(approval, out quorum, out var malformed))
             problems.Add(map["approval"]!.Mark, path + ".approval", malformed);
         if (approval is not null && read.Has("except"))
-            problems.Add(map["except"]!.Mark, path + ".except", "Only a denial has exceptions.");
+            problems.Add(map["except"]!.Mark, path + ".except", "except is only allowed together with deny.");
         var zone = TimeZoneInfo.Utc;
         if (read.Text("zone") is { } name && ZoneTime.Find(name, out var unknown) is var found)
         {

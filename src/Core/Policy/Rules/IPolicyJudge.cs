@@ -48,8 +48,8 @@ public sealed class SecondOpinions
         {
             // A question that was not asked: plans of equal requests are equal, so this is a fault, and it is closed.
             Verdict = Verdict.Deny,
-            Reason = "The second judge was not asked about this command.",
-            Rules = [new RuleHit("opa.not-asked", "The second judge was not asked about this command.")],
+            Reason = "The external policy engine (OPA) did not evaluate this command.",
+            Rules = [new RuleHit("opa.not-asked", "The external policy engine (OPA) did not evaluate this command.")],
             Revision = Revision,
         });
 }

@@ -216,6 +216,6 @@ public sealed class PolicyData
         using var stream = Assembly.GetExecutingAssembly().GetManifestResourceStream("policies/data.yaml")!;
         using var reader = new StreamReader(stream, Encoding.UTF8);
         return Load(reader.ReadToEnd(), out var problems)
-            ?? throw new InvalidOperationException("The built-in policy data is broken: " + string.Join("; ", problems));
+            ?? throw new InvalidOperationException("The built-in policy is invalid: " + string.Join("; ", problems));
     }
 }

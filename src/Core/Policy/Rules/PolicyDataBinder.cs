@@ -44,7 +44,7 @@ internal static class PolicyDataBinder
             ],
         };
         if (bounds.High < bounds.Medium)
-            problems.Add(map.Mark, "blast_radius", "high must not be below medium.");
+            problems.Add(map.Mark, "blast_radius", "high must be greater than or equal to medium.");
         return bounds;
     }
 
@@ -81,12 +81,12 @@ internal static class PolicyDataBinder
             var rule = Rule(new RawReader(map)) with { Line = map.Mark.Line };
             rules.Add(rule);
             if (!ids.Add(rule.Id))
-                problems.Add(map.Mark, $"rules[{i}].id", $"The rule {rule.Id} is given twice.");
+                problems.Add(map.Mark, $"rules[{i}].id", $"Duplicate rule ID {rule.Id}.");
             if (rule.Programs.IsEmpty && rule.Sql.IsEmpty && rule.Opaque.IsEmpty && rule.Accounts.IsEmpty && rule.Targets.IsEmpty)
                 problems.Add(
                     map.Mark,
                     $"rules[{i}]",
-                    "A rule needs programs, sql, opaque, accounts or targets; otherwise it would match everything or nothing."
+                    "A rule requires at least one of programs, sql, opaque, accounts or targets."
                 );
         }
 

@@ -7,7 +7,7 @@ namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>Policy data that cannot be used; hosts refuse to start with it.</summary>
 public sealed class PolicyDataException(string path, IReadOnlyList<RunbookProblem> problems)
-    : Exception($"The policy data {path} cannot be used: " + string.Join(" ", problems.Select(Sentence)))
+    : Exception($"The policy file {path} is invalid: " + string.Join(" ", problems.Select(Sentence)))
 {
     /// <summary>What is wrong, with places.</summary>
     public IReadOnlyList<RunbookProblem> Problems { get; } = problems;

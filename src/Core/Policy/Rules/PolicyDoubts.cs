@@ -15,10 +15,11 @@ public static class PolicyDoubts
             .Where(denies => denies.Approval is null && !denies.ExceptBreakGlass && Same(denies, asks) && (denies.Reads || !asks.Reads))
             .Select(denies => new PolicyDoubt(
                 asks.Line,
-                $"Requirement {asks.Id} asks {asks.Approval!.Text}, and {denies.Id} (line {denies.Line}) denies the same changes: "
-                    + "nobody will be asked."))),
+                $"Requirement {asks.Id} requires approval by {asks.Approval!.Text}, but {denies.Id} (line {denies.Line}) denies the same changes, so "
+                    + "approval is never requested."))),
         .. data.Allow.SelectMany(entry => data.Rules.Where(rule => Denies(rule, entry)).Select(rule => new PolicyDoubt(
-            entry.Line, $"{string.Join(", ", entry.Programs)} is allowed here, and rule {rule.Id} (line {rule.Line}) denies it: it stays denied."))),
+            entry.Line, $"{string.Join(", ", entry.Programs)} is allowed here, but rule {rule.Id} (line {rule.Line}) denies it. The deny rule takes "
+                + "precedence."))),
     ];
 
     /// <summary>Quorums that cannot be met as things stand: a group that nobody is in, a schedule that is not there or does not answer.</summary>
@@ -27,7 +28,7 @@ public static class PolicyDoubts
     [
         .. data.Requirements.Where(r => r.Approval is not null).SelectMany(r => Roles(r.Approval!)
             .Select(role => OnCallRole.ScheduleOf(role) is { } schedule ? Schedule(schedule, schedules)
-                : people is not null && !people.Any(p => p.Roles.Contains(role)) ? $"Nobody is in {role}."
+                : people is not null && !people.Any(p => p.Roles.Contains(role)) ? $"No user has the role or group {role}."
                 : null)
             .OfType<string>().Select(why => new PolicyDoubt(r.Line, $"Requirement {r.Id}: {why}"))),
         .. data.Emergencies.Select(e => (e.Line, e.Id, Why: Schedule(e.OnCall, schedules))).Where(e => e.Why is not null)
@@ -49,8 +50,8 @@ public static class PolicyDoubts
 
     private static string? Schedule(string name, ImmutableArray<OnCallNow> schedules) => schedules.FirstOrDefault(s => s.Schedule == name) switch
     {
-        null => $"There is no on-call schedule {name}.",
-        { Problem: { } problem } => $"The on-call schedule {name} cannot be read now ({problem}); the last known one counts.",
+        null => $"On-call schedule {name} does not exist.",
+        { Problem: { } problem } => $"On-call schedule {name} is currently unavailable ({problem}). The last known version is used.",
         _ => null,
     };
 }

@@ -135,17 +135,17 @@ public static class PolicyEvaluator
 
         CheckScope(question, facts, data, hits);
         foreach (var target in question.Network.Where(t => data.DeniedHosts.Contains(t[..Math.Max(0, t.LastIndexOf(':'))].Trim('[', ']'))))
-            hits.Add((RuleEffect.Deny, new RuleHit("network.denied-host", $"No step may reach {target}.")));
+            hits.Add((RuleEffect.Deny, new RuleHit("network.denied-host", $"Steps are not allowed to connect to {target}.")));
         if (!question.Network.IsEmpty && SandboxProfile.Find(EnvironmentProfiles.Of(question.Profile).Name) is { AllowsNetwork: false } profile)
             hits.Add((RuleEffect.Deny, new RuleHit(NoNetworkRule,
-                $"{profile.Name} gives no step on the worker the network: run it under prod-standard, or on a host of the inventory.")));
+                $"{profile.Name} does not allow network access for steps on the worker. Use prod-standard, or run the step on an inventory host.")));
         if (question.BlastRadius == BlastRadius.High)
-            hits.Add((RuleEffect.TwoKeys, new RuleHit(HighBlastRule, "A step of high blast radius needs two approvals.")));
+            hits.Add((RuleEffect.TwoKeys, new RuleHit(HighBlastRule, "A step with a high blast radius needs two approvals.")));
         if (question.Destructive)
-            hits.Add((RuleEffect.TwoKeys, new RuleHit(DeclaredDestructiveRule, "The step destroys something; that needs two approvals.")));
+            hits.Add((RuleEffect.TwoKeys, new RuleHit(DeclaredDestructiveRule, "A destructive step needs two approvals.")));
         if (question.WithoutWayBack)
             hits.Add(
-                (RuleEffect.TwoKeys, new RuleHit(NoWayBackRule, "The step cannot be undone; where a rollback is mandatory that needs two approvals."))
+                (RuleEffect.TwoKeys, new RuleHit(NoWayBackRule, "An irreversible step needs two approvals in a profile that requires rollbacks."))
             );
         return Decide(question.Profile, data, hits);
     }
@@ -182,25 +182,26 @@ public static class PolicyEvaluator
     {
         if (command.As is null && BecomeWords.IsBecome(command.Program))
             return question.IsOnHosts
-                ? "Its options are not known here: write become: ACCOUNT at the step instead."
-                : "On the worker's machine steps are ordinary users; on hosts of the inventory a step may say become: root.";
+                ? "Policy does not recognize these options. Set become: USER on the step instead."
+                : "Steps on the worker run as unprivileged users. For a step on inventory hosts, set become: root.";
         if (data.Allow.FirstOrDefault(e => e.Programs.Contains(command.Program)) is not { } entry)
             return $"To allow it, add it to `allow` in {data.Source} (line {data.AllowLine}).";
         if (command.Reads && entry.Reads && question.Credentials.HasUndeclaredKubeconfig(command.Program, command.Arguments))
-            return $"Its kubeconfig must be a credential of the step: list it under `credentials` and pass {ConnectorLaunch.Credentials}/ID.";
+            return $"The kubeconfig must be one of the step's credentials: list it under `credentials` and pass {ConnectorLaunch.Credentials}/ID.";
         var missing = command.Hosts.Where(h => !question.Network.Contains(h, StringComparer.OrdinalIgnoreCase)).ToList();
         if (missing.Count > 0 && data.Allow.Any(e => RuleMatching.AllowsBesideHosts(data, e, question, command)))
-            return $"It may ask only hosts that the step lists: add {missing[0]} to the step's `network`.";
+            return $"The command can only connect to hosts that the step lists: add {missing[0]} to the step's `network`.";
         if (data.Allow.FirstOrDefault(e => !e.Writes.IsEmpty && e.Programs.Contains(command.Program)) is { } writer)
-            return $"Which files it may write here is listed in {data.Source} (line {writer.Line}), and it must name them by their whole paths.";
+            return $"The files that it is allowed to write are listed in {data.Source} (line {writer.Line}). The command must use absolute paths.";
         if (LineFor(data, question, command) is { } line)
-            return $"What {command.Program} may do is listed in {data.Source} (line {entry.Line}). To allow this, add `{line}` to `allow` there.";
+            return $"The allowed uses of {command.Program} are listed in {data.Source} (line {entry.Line}). To allow this command, add `{line}` to "
+                + "`allow` in that file.";
         if (data.Allow.Where(e => e.Programs.Contains(command.Program)).All(e => !e.Profiles.IsEmpty && !e.Profiles.Contains(question.Profile)))
             return Elsewhere(data, question.Profile, entry);
         var only = !entry.Reads ? ""
-            : ReadingCommands.Knows(command.Program) ? "; there it may only read"
-            : "; there it may only read, and which of its options do is not known: give it an entry without reads";
-        return $"What {command.Program} may do is listed in {data.Source} (line {entry.Line}){only}.";
+            : ReadingCommands.Knows(command.Program) ? "; that entry allows read-only use only"
+            : "; that entry allows read-only use only, but Cavra cannot tell which options of this program are read-only. Add an entry without reads";
+        return $"The allowed uses of {command.Program} are listed in {data.Source} (line {entry.Line}){only}.";
     }
 
     /// <summary>What leads on where other profiles alone allow a program.</summary>
@@ -208,8 +209,8 @@ public static class PolicyEvaluator
     {
         var (own, others) = (EnvironmentProfiles.Of(profile).Name, string.Join(" and ", entry.Profiles.Select(p => EnvironmentProfiles.Of(p).Name)));
         return entry.StepShell
-            ? $"{own} runs no scripts: write the command as a list of words, or run it under {others}."
-            : $"{others} allow it: use one of them, or add {own} to its `profiles` in {data.Source} (line {entry.Line}).";
+            ? $"{own} does not allow scripts. Write the command as a list of arguments, or use {others}."
+            : $"It is allowed in {others}. Switch profiles, or add {own} to the entry's `profiles` in {data.Source} (line {entry.Line}).";
     }
 
     /// <summary>The narrowest entry that would allow a subcommand, as a line of the file; null where none would.</summary>
@@ -243,7 +244,7 @@ public static class PolicyEvaluator
     }
 
     private static string InScope(ProfileRules rules) =>
-        rules.AllowListOnly ? $"Everything it starts is on the allow-list of {rules.Name}." : $"No rule of {rules.Name} stands against it.";
+        rules.AllowListOnly ? $"Allowed: every command is on the allow-list of {rules.Name}." : $"Allowed: no deny rule in {rules.Name} matched.";
 
     private static PolicyDecision Decide(EnvironmentProfile profile, PolicyData data, List<(RuleEffect Effect, RuleHit Rule)> hits)
     {

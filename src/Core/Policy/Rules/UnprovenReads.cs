@@ -28,7 +28,7 @@ internal static class UnprovenReads
             ? CreateHit($"Step {step.Number}", reason)
             : null;
 
-    private static RuleHit CreateHit(string subject, string reason) => new(Rule, $"{subject} is not proven to only read: {reason}.");
+    private static RuleHit CreateHit(string subject, string reason) => new(Rule, $"{subject} is not proven to be read-only: {reason}.");
 
     private static string? FindReason(PolicyQuestion question, PolicyData data)
     {

@@ -41,7 +41,7 @@ public static class PlanFormat
             };
         return format == Current
             ? null
-            : $"the worker's version {registration.Version} checks steps differently than this orchestrator; install the orchestrator's version there";
+            : $"worker version {registration.Version} verifies steps differently from this server; install the server's version on the worker";
     }
 
     private static string Compute()

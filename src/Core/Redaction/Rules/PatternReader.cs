@@ -37,7 +37,7 @@ internal sealed class PatternReader
             anchors = [.. anchors.Select(a => a.ToLowerInvariant())];
         foreach (var anchor in anchors)
             if (anchor.Length < ShortestAnchor)
-                throw new PatternException($"must begin with {ShortestAnchor} or more characters that are always the same; '{anchor}' is too short");
+                throw new PatternException($"must start with at least {ShortestAnchor} literal characters; '{anchor}' is too short");
         var parts = ImmutableArray.CreateBuilder<RulePart>();
         var (from, to) = (-1, -1);
         while (_at < _pattern.Length)
@@ -48,7 +48,7 @@ internal sealed class PatternReader
             else if (c == ')' && from >= 0 && to < 0)
                 (to, _at) = (parts.Count, _at + 1);
             else if (c is '(' or ')' or '|')
-                throw Wrong("only one pair of parentheses, and alternatives only at the start");
+                throw Wrong("only one pair of parentheses is allowed, and alternatives are allowed only at the start");
             else
                 Part(parts);
         }
@@ -71,7 +71,7 @@ internal sealed class PatternReader
     {
         long window = rule.Anchors.Max(a => a.Length);
         if (window > LongestAnchor)
-            throw new PatternException($"begins with more than {LongestAnchor} fixed bytes");
+            throw new PatternException($"the literal prefix is longer than {LongestAnchor} bytes");
         for (var i = 0; i < rule.Parts.Length; i++)
         {
             var isLast = i == rule.Parts.Length - 1;
@@ -81,7 +81,7 @@ internal sealed class PatternReader
         }
 
         if (window > MaxWindow)
-            throw new PatternException($"may span {window} bytes before it is decided; {MaxWindow} are allowed");
+            throw new PatternException($"can require {window} bytes of lookahead; the maximum is {MaxWindow}");
         return rule;
     }
 
@@ -183,13 +183,13 @@ internal sealed class PatternReader
             }
 
             if (high < low)
-                throw Wrong("a range goes upwards");
+                throw Wrong("a range must be in ascending order");
             set.Add(low, high);
         }
 
         if (isNegated)
             set = set.Complement();
-        return set.IsEmpty ? throw Wrong("an empty class") : set;
+        return set.IsEmpty ? throw Wrong("the character class is empty") : set;
     }
 
     private RulePart Quantified(ByteSet set)
@@ -222,14 +222,14 @@ internal sealed class PatternReader
         var comma = text.IndexOf(',', StringComparison.Ordinal);
         var low = comma < 0 ? text : text[..comma];
         if (!int.TryParse(low, System.Globalization.NumberStyles.None, null, out var min) || min > MaxWindow)
-            throw Wrong("a count is {n}, {n,} or {n,m}");
+            throw Wrong("a quantifier must be {n}, {n,} or {n,m}");
         _at = end + 1;
         if (comma < 0)
             return new RulePart(set, min, Math.Max(1, min));
         if (comma == text.Length - 1)
             return new RulePart(set, min, Unbounded());
         if (!int.TryParse(text.AsSpan(comma + 1), System.Globalization.NumberStyles.None, null, out var max) || max < min || max == 0)
-            throw Wrong("a count is {n}, {n,} or {n,m}, m not below n");
+            throw Wrong("a quantifier must be {n}, {n,} or {n,m}, with m at least n");
         return new RulePart(set, min, max);
     }
 
@@ -254,17 +254,17 @@ internal sealed class PatternReader
             'n' => '\n',
             'r' => '\r',
             't' => '\t',
-            _ when char.IsAsciiLetterOrDigit(c) => throw Wrong($"\\{c} has no meaning here"),
+            _ when char.IsAsciiLetterOrDigit(c) => throw Wrong($"\\{c} is not a supported escape sequence"),
             _ => c,
         };
     }
 
     private char Plain(char c) =>
-        c is '^' or '$' or '*' or '+' or '?' or '{' or '}' or '(' or '[' ? throw Wrong($"'{c}' needs a backslash")
+        c is '^' or '$' or '*' or '+' or '?' or '{' or '}' or '(' or '[' ? throw Wrong($"'{c}' must be escaped with a backslash")
         : char.IsSurrogate(c) ? throw Wrong("characters beyond U+FFFF are not supported")
         : c;
 
-    private byte Ascii(char c) => c <= 0x7F ? (byte)c : throw Wrong("classes are of ASCII characters");
+    private byte Ascii(char c) => c <= 0x7F ? (byte)c : throw Wrong("character classes support only ASCII characters");
 
     private bool Take(string text)
     {

@@ -48,8 +48,8 @@ public static class QuorumJudge
         var (alternative, missing) = quorum.Alternatives.Select(a => (a, Missing(a, voters))).MinBy(x => x.Item2);
         var total = alternative.Sum(c => c.Count);
         if (missing == 0)
-            return $"{total} of {total}: the quorum {quorum.Text} is met";
-        return $"{total - missing} of {total}: {missing} more for {quorum.Text}";
+            return $"{total} of {total}: quorum {quorum.Text} is met";
+        return $"{total - missing} of {total}: {missing} more needed for {quorum.Text}";
     }
 
     private static bool IsRequester(Subject subject, string requester) => subject.Name == requester || subject.Person == requester;

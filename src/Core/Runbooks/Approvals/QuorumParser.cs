@@ -16,7 +16,7 @@ internal sealed class QuorumParser
         expression = null;
         if (string.IsNullOrWhiteSpace(text) || text.Length > QuorumExpression.MaxLength)
         {
-            problem = $"A quorum has 1 to {QuorumExpression.MaxLength} characters, for example: 1 of sre and 1 of dba.";
+            problem = $"A quorum must have 1 to {QuorumExpression.MaxLength} characters, for example: 1 of sre and 1 of dba.";
             return false;
         }
 
@@ -77,17 +77,17 @@ internal sealed class QuorumParser
 
         var number = Next("a number");
         if (!int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var count) || count is < 1 or > QuorumExpression.MaxCount)
-            throw new FormatException($"{number} is not a number of people between 1 and {QuorumExpression.MaxCount}.");
+            throw new FormatException($"{number} is not a valid number of approvers. Use a number from 1 to {QuorumExpression.MaxCount}.");
         if (!Take("of"))
-            throw new FormatException($"After {number} comes of and a role, for example: {number} of approver.");
+            throw new FormatException($"Expected 'of' and a role after {number}, for example: {number} of approver.");
         var role = Next("a role or group");
         if (role is "of" or "and" or "or" or "(" or ")" || !role.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.' or ':' or '/'))
-            throw new FormatException($"{role} is not the name of a role or group.");
+            throw new FormatException($"{role} is not a valid role or group name.");
         if (role == OnCallRole.Word && Take("("))
         {
             role = OnCallRole.Of(Next("the name of an on-call schedule"));
             if (!Take(")"))
-                throw new FormatException($"After {role[..^1]} comes a closing parenthesis.");
+                throw new FormatException($"Expected a closing parenthesis after {role[..^1]}.");
         }
 
         return [[new QuorumClause(count, role)]];
@@ -101,7 +101,7 @@ internal sealed class QuorumParser
     }
 
     private string Next(string wanted) =>
-        _at < _tokens.Count ? _tokens[_at++] : throw new FormatException($"The quorum ends where {wanted} is expected.");
+        _at < _tokens.Count ? _tokens[_at++] : throw new FormatException($"The quorum is incomplete: expected {wanted}.");
 
     private bool Take(string token)
     {

@@ -29,13 +29,13 @@ internal sealed partial class CelExpression
         if (Strange(text) is { } strange)
         {
             var sign = text[strange];
-            (problem, column) = ($"{sign} has no meaning here" + (sign is '=' or '&' or '|' ? $"; write {sign}{sign}." : "."), strange + 1);
+            (problem, column) = ($"Unexpected character {sign}" + (sign is '=' or '&' or '|' ? $"; use {sign}{sign}." : "."), strange + 1);
             return null;
         }
 
         if (text.Length > MaxLength || Depth(text) > DeepestNesting)
         {
-            problem = $"A condition has at most {MaxLength} characters and {DeepestNesting} open brackets.";
+            problem = $"A condition can have at most {MaxLength} characters and {DeepestNesting} levels of nested brackets.";
             return null;
         }
 
@@ -45,13 +45,13 @@ internal sealed partial class CelExpression
             ImmutableArray<IToken> tokens = [.. CelSyntax.ListTokens(tree)];
             if (Skipped(text, tokens) is { } at)
             {
-                (problem, column) = ($"{text[at]} has no meaning here.", at + 1);
+                (problem, column) = ($"Unexpected character {text[at]}.", at + 1);
                 return null;
             }
 
             if (tokens.Count(t => CelSyntax.Macros.Contains(t.Text)) > MostMacros)
             {
-                problem = $"A condition goes through at most {MostMacros} lists.";
+                problem = $"A condition can iterate over at most {MostMacros} lists.";
                 return null;
             }
 
@@ -61,7 +61,7 @@ internal sealed partial class CelExpression
         {
             var place = Place().Match(error.Message);
             column = place.Success ? int.Parse(place.Groups["column"].ValueSpan) + 1 : 1;
-            problem = $"Not a condition: {(place.Success ? place.Groups["rest"].Value : error.Message)}";
+            problem = $"Invalid condition: {(place.Success ? place.Groups["rest"].Value : error.Message)}";
             return null;
         }
     }
@@ -76,7 +76,7 @@ internal sealed partial class CelExpression
     public bool? Holds(Dictionary<string, object?> known, EvaluationBudget budget, out string? problem)
     {
         object? result = null;
-        problem = "it is neither true nor false";
+        problem = "it does not evaluate to true or false";
         try
         {
             if (!budget.IsExceeded)

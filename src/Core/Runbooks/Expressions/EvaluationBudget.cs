@@ -15,7 +15,7 @@ public sealed class EvaluationBudget
     /// <summary>Why a condition was not evaluated, and the fix.</summary>
     internal static readonly string Problem = string.Create(
         CultureInfo.InvariantCulture,
-        $"it exceeds the cost limit of {MaxCost:N0} operations per request; avoid a loop inside a loop, or select fewer hosts or values");
+        $"it exceeds the cost limit of {MaxCost:N0} operations per request; avoid nested loops, or select fewer hosts or values");
 
     /// <summary>The operations used so far.</summary>
     public long Spent { get; private set; }

@@ -80,7 +80,7 @@ internal sealed partial class ValueDomain
     };
 
     /// <summary>Adds the empty text, which is the value of an optional input that was not given.</summary>
-    public ValueDomain AllowEmpty() => new(Description + ", or '' when it is not given", value => value is "" || Contains(value))
+    public ValueDomain AllowEmpty() => new(Description + ", or '' when it is not set", value => value is "" || Contains(value))
     {
         Values = Values.IsDefault ? default : Values.Add(""),
         IsValidBound = IsValidBound,

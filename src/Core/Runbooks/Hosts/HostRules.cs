@@ -39,23 +39,26 @@ public static class HostRules
     public static IEnumerable<(string Field, string Message)> Problems(InventoryHost host)
     {
         if (!InventoryHost.IsName(host.Name))
-            yield return ("name", $"must be a letter or digit, then letters, digits, . _ -, at most {InventoryHost.MaxName} characters");
-        else if (host.Name == HostSelector.All) yield return ("name", "must not be 'all': selectors mean every host by it");
+            yield return ("name", "must start with a letter or digit, contain only letters, digits, '.', '_' and '-', and have at most "
+                + $"{InventoryHost.MaxName} characters");
+        else if (host.Name == HostSelector.All) yield return ("name", "must not be 'all', which is reserved for selecting every host");
         if (!IsAddress(host.Address)) yield return ("address", "must be a host name or an IP address");
         if (host.Port is < 1 or > 65535) yield return ("port", "must be an integer from 1 to 65535");
         if (!IsUser(host.User))
-            yield return ("user", $"must be an account name: letters, digits, . _ - + @, a domain as in {DomainAccount}; at most {MaxUser} characters");
-        if (host.JumpHost is { } jump && !InventoryHost.IsName(jump)) yield return ("jump_host", "must be the name of a host of the inventory");
-        if (host.JumpHost == host.Name) yield return ("jump_host", "must be another host");
-        if (host.KeyCredential is { } key && !Credential.IsId(key)) yield return ("key_credential", "must be the id of a credential");
-        if (host is { LoginFrom: not null, Certificate: false }) yield return ("login_from", "needs certificate: true");
+            yield return ("user",
+                $"must be a user name (letters, digits, . _ - + @, and an optional domain as in {DomainAccount}) of at most {MaxUser} characters");
+        if (host.JumpHost is { } jump && !InventoryHost.IsName(jump)) yield return ("jump_host", "must be the name of an inventory host");
+        if (host.JumpHost == host.Name) yield return ("jump_host", "must be a different host");
+        if (host.KeyCredential is { } key && !Credential.IsId(key)) yield return ("key_credential", "must be a credential ID");
+        if (host is { LoginFrom: not null, Certificate: false }) yield return ("login_from", "requires certificate: true");
         if (host.LoginFrom is { } from && (from.Length > MaxLoginFrom || !from.Split(',').All(IsNetwork)))
-            yield return ("login_from", "must be IP addresses or networks with commas between them, such as 192.0.2.7,198.51.100.0/24");
+            yield return ("login_from", "must be a comma-separated list of IP addresses or networks, such as 192.0.2.7,198.51.100.0/24");
         if (host.BecomeCredential is { } password && !Credential.IsId(password))
-            yield return ("become_credential", "must be the id of a credential");
+            yield return ("become_credential", "must be a credential ID");
         else if (host is { BecomeCredential: not null, BecomeMethod: BecomeMethod.Doas })
-            yield return ("become_credential", "must be absent with doas, which takes passwords from a terminal only: use nopass in its doas.conf");
-        if (host.Labels.Count > MaxLabels) yield return ("labels", $"must be at most {MaxLabels}");
+            yield return ("become_credential",
+                "cannot be used with doas, which reads passwords only from a terminal; use nopass in the host's doas.conf");
+        if (host.Labels.Count > MaxLabels) yield return ("labels", $"must have at most {MaxLabels} entries");
         foreach (var (name, value) in host.Labels)
         {
             if (LabelProblem(name, value) is { } problem) yield return ("labels", $"{HostSelector.Shown(name)}: {problem}");
@@ -65,7 +68,7 @@ public static class HostRules
     /// <summary>Brings host keys into their stored form; the messages say which are none.</summary>
     public static (ImmutableArray<string> Keys, ImmutableArray<string> Problems) Keys(IReadOnlyCollection<string> texts)
     {
-        if (texts.Count > MaxHostKeys) return ([], [$"must be at most {MaxHostKeys}"]);
+        if (texts.Count > MaxHostKeys) return ([], [$"must have at most {MaxHostKeys} entries"]);
         var read = texts.Select(t => (Text: t, Problem: SshPublicKey.Parse(t, out var key), Key: key)).ToList();
         return (
             [.. read.Where(r => r.Problem is null).Select(r => r.Key).Distinct(StringComparer.Ordinal)],
@@ -78,12 +81,13 @@ public static class HostRules
         var isKey = key.Length is > 0 and <= MaxLabelKey && char.IsAsciiLetterOrDigit(key[0])
             && key.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_' or '/');
         if (!isKey)
-            return $"a key must be a letter or digit, then letters, digits, . _ - /, at most {MaxLabelKey} characters";
-        if (key == LabelTerm.NameKey) return "'name' means the host's name in selectors; take another key";
+            return $"a key must start with a letter or digit, contain only letters, digits, '.', '_', '-' and '/', and have at most {MaxLabelKey} "
+                + "characters";
+        if (key == LabelTerm.NameKey) return "'name' is reserved for the host name in selectors; use a different key";
         var most = key is LabelTerm.GroupKey or LabelTerm.AliasKey ? MaxLabelWords : MaxLabelValue;
         if (value.Length == 0 || value.Length > most) return $"a value must have 1 to {most} characters";
         // What has a meaning in selectors could not be selected.
-        return value.Any(c => char.IsControl(c) || c is ',' or '|' or '*') ? "a value must not hold control characters or , | *" : null;
+        return value.Any(c => char.IsControl(c) || c is ',' or '|' or '*') ? "a value must not contain control characters, ',', '|' or '*'" : null;
     }
 
     // sshd refuses a certificate whose networks have bits behind their prefix; the parser would drop them.

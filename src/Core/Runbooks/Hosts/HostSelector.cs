@@ -28,18 +28,19 @@ public static class HostSelector
     {
         if (selector.Length > MaxLength) return None($"The selector has more than {MaxLength} characters; select by label instead.");
         var parts = selector.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        if (parts.Length == 0) return None("The selector is empty. Name hosts (web-1, web-2), labels (role=web, site=fra) or all.");
+        if (parts.Length == 0) return None("The selector is empty. Specify host names (web-1, web-2), labels (role=web, site=fra) or all.");
         var scope = new SelectorScope(inventory, environment);
         var labels = new List<LabelTerm>();
         foreach (var part in parts.Where(IsLabel))
         {
-            if (LabelTerm.Parse(part) is not { } term) return None($"'{Shown(part)}' is no condition on a label such as role=web or site=fra|ams.");
+            if (LabelTerm.Parse(part) is not { } term) return None(
+                $"'{Shown(part)}' is not a valid label selector. Use a form such as role=web or site=fra|ams.");
             labels.Add(term);
         }
 
         var named = parts.Where(p => !IsLabel(p)).ToList();
         var names = named.Where(p => !IsPattern(p)).ToList();
-        if (names.Count > 0 && labels.Count > 0) return None($"'{Shown(selector)}' mixes names and labels. Select by one of them.");
+        if (names.Count > 0 && labels.Count > 0) return None($"'{Shown(selector)}' mixes names and labels. Use either names or labels.");
         if (scope.NamesProblem(names) is { } unknown) return None(unknown);
         var found = names.Select(n => scope.Named(n)!).ToHashSet<InventoryHost>(ReferenceEqualityComparer.Instance);
         foreach (var pattern in named.Where(IsPattern))
@@ -67,7 +68,7 @@ public static class HostSelector
         if (hosts.Count > MaxHosts)
         {
             return None(string.Create(
-                CultureInfo.InvariantCulture, $"The selector fits {hosts.Count:N0} hosts; one step may act on at most {MaxHosts:N0}."));
+                CultureInfo.InvariantCulture, $"The selector matches {hosts.Count:N0} hosts, but a step can run on at most {MaxHosts:N0}."));
         }
 
         hosts.Sort((a, b) => NaturalOrder.Instance.Compare(a.Name, b.Name));

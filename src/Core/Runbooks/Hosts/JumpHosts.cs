@@ -24,7 +24,7 @@ public static class JumpHosts
             if (next.Environment != host.Environment)
             {
                 var (theirs, ours) = (next.Environment.WireName(), host.Environment.WireName());
-                return $"The jump host {name} of {at.Name} belongs to {theirs}, and {at.Name} to {ours}.";
+                return $"The jump host {name} of {at.Name} belongs to {theirs}, but {at.Name} belongs to {ours}.";
             }
 
             way.Add(name);

@@ -35,7 +35,7 @@ internal sealed class SelectorScope(IReadOnlyDictionary<string, InventoryHost> i
         foreach (var name in names)
         {
             if (NameProblem(name) is { } problem) return problem;
-            if (!seen.Add(name)) return $"Host {name} is named twice.";
+            if (!seen.Add(name)) return $"Host {name} is listed twice.";
         }
 
         return null;
@@ -44,20 +44,22 @@ internal sealed class SelectorScope(IReadOnlyDictionary<string, InventoryHost> i
     /// <summary>Why no name begins so.</summary>
     public string NoPrefix(string prefix) => Hosts.IsEmpty
         ? Empty
-        : $"No host of {_environment} has a name that begins with '{HostSelector.Shown(prefix)}'.{DidYouMean(prefix, Hosts.Select(h => h.Name))}";
+        : $"No {_environment} host has a name that starts with '{HostSelector.Shown(prefix)}'.{DidYouMean(prefix, Hosts.Select(h => h.Name))}";
 
     /// <summary>Why no host fits the conditions: the first one that fits no host at all, or their combination.</summary>
     public string NoLabel(IReadOnlyList<LabelTerm> terms)
     {
         if (Hosts.IsEmpty) return Empty;
         if (terms.FirstOrDefault(t => !Hosts.Any(t.Fits)) is not { } term)
-            return $"No host of {_environment} fits all of '{HostSelector.Shown(string.Join(", ", terms))}', though each label fits some host.";
+            return $"No {_environment} hosts match all of '{HostSelector.Shown(string.Join(", ", terms))}', although each label matches at least one "
+                + "host.";
         var known = Hosts.SelectMany(term.ValuesOf).Distinct(StringComparer.Ordinal).Order(NaturalOrder.Instance).ToList();
         if (known.Count == 0)
-            return $"No host of {_environment} has '{HostSelector.Shown(term.Key)}'.{DidYouMean(term.Key, Hosts.SelectMany(h => h.Labels.Keys))}";
+            return $"No {_environment} hosts have the label "
+                + $"'{HostSelector.Shown(term.Key)}'.{DidYouMean(term.Key, Hosts.SelectMany(h => h.Labels.Keys))}";
         var near = DidYouMean(term.Values[0], known, term.Key + "=");
         if (near.Length == 0) near = $" Known values: {string.Join(", ", known.Take(MostNamed))}{(known.Count > MostNamed ? ", ..." : "")}.";
-        return $"No host of {_environment} fits '{HostSelector.Shown(term.ToString())}'.{near}";
+        return $"No {_environment} hosts match '{HostSelector.Shown(term.ToString())}'.{near}";
     }
 
     private string Empty
@@ -65,8 +67,8 @@ internal sealed class SelectorScope(IReadOnlyDictionary<string, InventoryHost> i
         get
         {
             var elsewhere = inventory.Values.Where(h => h.MissingSince is null).CountBy(h => h.Environment).OrderBy(e => e.Key)
-                .Select(e => $"{e.Value} of {e.Key.WireName()}").ToList();
-            return $"The inventory has no hosts of {_environment}{(elsewhere.Count == 0 ? "" : $", but {string.Join(" and ", elsewhere)}")}.";
+                .Select(e => $"{e.Value} in {e.Key.WireName()}").ToList();
+            return $"The inventory has no {_environment} hosts{(elsewhere.Count == 0 ? "" : $" (it has {string.Join(" and ", elsewhere)})")}.";
         }
     }
 
@@ -76,11 +78,11 @@ internal sealed class SelectorScope(IReadOnlyDictionary<string, InventoryHost> i
         if (!inventory.TryGetValue(name, out var host))
         {
             return InventoryHost.IsName(name)
-                ? $"There is no host {name}.{DidYouMean(name, Hosts.Select(h => h.Name))}"
-                : $"'{HostSelector.Shown(name)}' is neither the name of a host nor a label such as role=web.";
+                ? $"Host {name} is not in the inventory.{DidYouMean(name, Hosts.Select(h => h.Name))}"
+                : $"'{HostSelector.Shown(name)}' is neither a host name nor a label such as role=web.";
         }
 
-        if (host.Environment != environment) return $"Host {name} belongs to {host.Environment.WireName()}, and this run to {_environment}.";
+        if (host.Environment != environment) return $"Host {name} belongs to {host.Environment.WireName()}, but this run is in {_environment}.";
         return host.MissingSince is null ? null : $"Host {name} is no longer listed by its source {host.Source}.";
     }
 

@@ -23,12 +23,12 @@ public static class SshPublicKey
         var parts = text.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
         if (parts.Length > 2 && !IsType(parts[0]) && IsType(parts[1])) parts = parts[1..];
         if (parts.Length < 2) return "must look like 'ssh-ed25519 AAAA...'";
-        if (!IsType(parts[0])) return $"has an unknown type; known are {Types}";
+        if (!IsType(parts[0])) return $"has an unknown key type; supported types are {Types}";
         var bytes = new byte[MaxLength];
-        if (!Convert.TryFromBase64String(parts[1], bytes, out var length)) return "is cut off or damaged: its second part is not base64";
+        if (!Convert.TryFromBase64String(parts[1], bytes, out var length)) return "is truncated or corrupted: the key data is not valid base64";
         var blob = new Blob(bytes.AsSpan(0, length));
-        if (!blob.Next().SequenceEqual(Encoding.ASCII.GetBytes(parts[0]))) return "is damaged: the key inside has another type";
-        if (!IsWhole(parts[0], ref blob)) return $"is no {parts[0]} key: cut off, damaged or of a size that OpenSSH refuses";
+        if (!blob.Next().SequenceEqual(Encoding.ASCII.GetBytes(parts[0]))) return "is corrupted: the key data does not match the key type";
+        if (!IsWhole(parts[0], ref blob)) return $"is not a valid {parts[0]} key: it is truncated, corrupted, or has a size that OpenSSH rejects";
         key = parts[0] + ' ' + parts[1];
         return null;
     }

@@ -24,9 +24,10 @@ public static class FileInputs
         problem = null;
         if (Read(json) is not var (name, digest))
             problem =
-                $"takes a file of at most {InputFile.MaxBytes / (1024 * 1024)} MiB: store it with POST /api/v1/input-files and give its answer, or use {input}=@PATH with cavra.";
+                $"requires a file of at most {InputFile.MaxBytes / (1024 * 1024)} MiB. Upload it with POST /api/v1/input-files and pass the "
+                    + $"response, or use {input}=@PATH in the CLI.";
         else if (!sizes.TryGetValue(digest, out var size))
-            problem = $"names {name}, which is not stored here (any more); send the file again.";
+            problem = $"refers to {name}, which was not uploaded or has expired. Upload the file again.";
         else
             return new InputFile(input, name, size, digest);
         return null;

@@ -9,7 +9,7 @@ namespace Cavra.Actors.Runbooks.Inputs;
 internal static class HarmlessInputs
 {
     /// <summary>What every refusal of a template in code adds.</summary>
-    public const string Advice = "An input restricted by a type, an enum or a pattern such as ^[A-Za-z0-9_.-]+$ may stand there";
+    public const string Advice = "You can use an input here if it is restricted by a type, an enum or a pattern such as ^[A-Za-z0-9_.-]+$";
 
     private const string Signs = "_@%+:,./-";
 

@@ -93,7 +93,7 @@ public static class InputValues
     internal static string? ItemProblem(InputDeclaration input, string value)
     {
         if (value.Length > input.MaxLength)
-            return $"has {value.Length} characters, at most {input.MaxLength} are allowed.";
+            return $"has {value.Length} characters; the maximum is {input.MaxLength}.";
         if (TextSafety.Problem(value, multiline: true) is { } unsafeText)
             return unsafeText + ".";
         if (TypeProblem(input.Type, value) is { } type)
@@ -123,15 +123,15 @@ public static class InputValues
     private static string? ListProblem(InputDeclaration input, string json)
     {
         if (ListInputs.Read(json) is not { } items)
-            return "must be a list of texts, numbers or booleans.";
+            return "must be a list of strings, numbers or booleans.";
         if (items.Count > ListInputs.MostItems)
-            return $"has {items.Count} items, at most {ListInputs.MostItems} are allowed.";
+            return $"has {items.Count} items; the maximum is {ListInputs.MostItems}.";
         if (items.Sum(i => i.Length) is var length and > ListInputs.MostCharacters)
-            return $"has {length} characters in all, at most {ListInputs.MostCharacters} are allowed.";
+            return $"has {length} characters in total; the maximum is {ListInputs.MostCharacters}.";
         if (input.Required && items.Count == 0)
-            return "must have an item.";
+            return "must have at least one item.";
         return items
-            .Select((item, i) => ItemProblem(input, item) is { } problem ? $"has an item {i + 1} that cannot be taken: it {problem}" : null)
+            .Select((item, i) => ItemProblem(input, item) is { } problem ? $"has an invalid item at position {i + 1}: it {problem}" : null)
             .FirstOrDefault(p => p is not null);
     }
 

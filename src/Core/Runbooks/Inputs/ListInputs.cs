@@ -104,8 +104,9 @@ internal static class ListInputs
             var bad = lists.Find(p => isScript ? !IsWord(text, p) : !IsAlone(text));
             if (bad is not null)
                 return isScript
-                    ? $"{InputTemplate.Written(bad.Name)} is a list; in a script it stands between blanks and outside quotes, where each item is a word"
-                    : $"{InputTemplate.Written(bad.Name)} is a list; it stands alone in its place, where each item is an argument";
+                    ? $"{InputTemplate.Written(bad.Name)} is a list; in a script, leave it unquoted and surround it with spaces so that each item "
+                        + "becomes one argument"
+                    : $"{InputTemplate.Written(bad.Name)} is a list; use it as a whole element of the command so that each item becomes one argument";
         }
 
         return null;

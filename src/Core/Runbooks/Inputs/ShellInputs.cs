@@ -32,10 +32,10 @@ internal static class ShellInputs
         var contexts = ShellScript.Contexts(script, inputs.Select(i => i.Index), ShellScript.IsBash(interpreter?.Program));
         var computed = inputs.Find(i => contexts[i.Index] == ScriptContext.Arithmetic && isHarmless?.Invoke(i.Name) != true);
         if (computed is not null)
-            return $"the shell would compute with whatever {InputTemplate.Written(computed.Name)} holds; give the input `type: integer`";
+            return $"the shell would evaluate {InputTemplate.Written(computed.Name)} as an arithmetic expression; set `type: integer` on the input";
         var bad = inputs.FirstOrDefault(i => contexts[i.Index] is ScriptContext.Other or ScriptContext.SingleQuoted);
         if (bad is not null)
-            return $"{InputTemplate.Written(bad.Name)} stands where it cannot be kept one word of data; put it outside quotes or inside double quotes";
+            return $"{InputTemplate.Written(bad.Name)} cannot be quoted safely in this position; put it outside quotes or inside double quotes";
         return InputPlaces.OfScript(script, isHarmless).Find(p => p.Problem is not null) is { } place
             ? $"{place.Problem}. {HarmlessInputs.Advice}"
             : null;
@@ -78,8 +78,8 @@ internal static class ShellInputs
     }
 
     private static string ReadsAsCode(string program, string template) =>
-        $"{program} would read the value of {template} as code; write the command as a list with the value behind the code, "
-        + $"[{program}, -c, ..., \"{template}\"]";
+        $"{program} would interpret the value of {template} as code; write the command as a list and pass the value after the code: [{program}, -c, "
+            + $"..., \"{template}\"]";
 
     private static string Reference(string script, string[] variables, IReadOnlyDictionary<int, ScriptContext> contexts)
     {

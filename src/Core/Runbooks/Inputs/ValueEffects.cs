@@ -47,7 +47,7 @@ internal static partial class ValueEffects
                 return $"{AddressText.Named(name)} {alone}";
         }
 
-        return $"{AddressText.Named(names[0])}, together with others, {together}";
+        return $"{AddressText.Named(names[0])}, combined with other values, {together}";
     }
 
     /// <summary>
@@ -88,7 +88,8 @@ internal static partial class ValueEffects
                 continue;
             others ??= [plain, .. from name in PlainNames from one in (bool[])[true, false] select Commands(written, Values(values, [], name, one))];
             if (others.Exists(o => i < o.Count && o[i].Program == now.Program && o[i].Reads))
-                return $"makes {now.Program} do more than read by \"{Shown(now, then)}\". Give a plain name, and ./-x where it begins with a minus sign.";
+                return $"means that {now.Program} is no longer read-only, because of \"{Shown(now, then)}\". Use a plain name, and write ./-x for a "
+                    + "name that starts with a dash.";
         }
 
         return null;
@@ -105,9 +106,9 @@ internal static partial class ValueEffects
                 continue;
             if (isOption && Changing.TryGetValue(now.Program, out var letters) && text is ['-', _, ..] && !plain.StartsWith('-')
                 && (i == 0 || !TakesNext(then.Arguments[i - 1].Text, letters)))
-                return $"is {Short(text)}, which {now.Program} takes for an option. Give ./{Short(text)}, or write -- in front of the template.";
+                return $"is {Short(text)}, which {now.Program} would treat as an option. Use ./{Short(text)}, or add -- before the template.";
             if (now.Program is not ("echo" or "printf") && Leaves(text, plain) && !IsCode(now, text))
-                return $"leads out of its folder in \"{Short(text)}\". Give a name without . and .. as a part.";
+                return $"escapes its directory in \"{Short(text)}\". Use a name without . or .. segments.";
         }
 
         return null;

@@ -21,7 +21,8 @@ public static class AdHocRunbook
         refusal = null;
         // A shell would read <pod> as two redirections.
         if (PageValues.Gaps(string.Join('\n', command.All().Select(c => c.Text))) is [var gap, ..])
-            return Refuse("command", $"{gap} stands for a value: write that. A redirection has a blank behind its sign.", out refusal);
+            return Refuse("command",
+                $"{gap} is a placeholder. Replace it with a value. If you meant a redirection, add a space after the operator.", out refusal);
         var loaded = RunbookLoader.Load(Document(command), RunbookFormat.Json);
         if (loaded.Runbook is { } runbook)
             return runbook with { RunbookId = AdHocCommand.RunbookId, Steps = [.. runbook.Steps.Zip(command.All(), RestoreForeignTemplates)] };

@@ -67,10 +67,10 @@ public sealed record EnvironmentValue(string Name, InputType Type, ImmutableSort
     internal string? Problem(ImmutableArray<TargetEnvironment> environments)
     {
         var missing = environments.Where(e => !Texts.ContainsKey(e)).Select(e => e.WireName()).ToList();
-        return missing.Count > 0 ? $"It has no value for {string.Join(" and ", missing)}, where the runbook may run."
-            : Texts.Values.Any(InputTemplate.HasTemplate) ? "It is plain text and cannot hold templates."
+        return missing.Count > 0 ? $"No value is set for {string.Join(" and ", missing)}, where the runbook is allowed to run."
+            : Texts.Values.Any(InputTemplate.HasTemplate) ? "The value must be plain text and cannot contain templates."
             : Texts.Select(t => InputValues.Problem(In(t.Key), t.Value)).FirstOrDefault(p => p is not null) is { } problem
-                ? $"It {problem}"
+                ? $"The value {problem}"
             : null;
     }
 

@@ -15,13 +15,13 @@ internal static class ReachRules
         if (!path.StartsWith('/') || TextSafety.Problem(path, multiline: false) is not null)
             return $"{ShapeChecker.Shown(path)} is not an absolute path.";
         if (path.Contains("//", StringComparison.Ordinal) || path.Split('/').Any(p => p is "." or ".."))
-            return $"{ShapeChecker.Shown(path)} must be written without //, . and .. parts.";
+            return $"{ShapeChecker.Shown(path)} must not contain //, . or .. segments.";
         var folder = path.TrimEnd('/');
         if (
             Array.IndexOf(NotWhole, folder) >= 0
             || Array.Exists(NeverWritable, n => folder == n || folder.StartsWith(n + "/", StringComparison.Ordinal))
         )
-            return $"{ShapeChecker.Shown(path)} may not be writable from a step.";
+            return $"Steps are not allowed to write to {ShapeChecker.Shown(path)}.";
         return null;
     }
 
@@ -30,13 +30,13 @@ internal static class ReachRules
         var colon = target.LastIndexOf(':');
         var host = colon > 0 ? target[..colon] : "";
         if (colon <= 0 || !ushort.TryParse(target[(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var port) || port == 0)
-            return $"{ShapeChecker.Shown(target)} is not host:port.";
+            return $"{ShapeChecker.Shown(target)} is not in host:port format.";
         var named =
             host.Length <= 253
             && host.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_')
             && !host.StartsWith('-')
             && !host.StartsWith('.');
         var address = host is ['[', .., ']'] && System.Net.IPAddress.TryParse(host[1..^1], out _);
-        return named || address ? null : $"{ShapeChecker.Shown(host)} is not a host name or an address.";
+        return named || address ? null : $"{ShapeChecker.Shown(host)} is not a valid host name or IP address.";
     }
 }

@@ -188,7 +188,7 @@ public static partial class RunbookLoader
         var stored = LoadStored(RunbookCanonical.ToJson(runbook));
         foreach (var problem in stored.Problems)
         {
-            var found = problem.Path.Length > 0 ? problem.Message : "With its defaults spelt out the document is too large: " + problem.Message;
+            var found = problem.Path.Length > 0 ? problem.Message : "The document is too large after defaults are applied: " + problem.Message;
             var (path, message) = composer?.Locate(problem) ?? (problem.Path, found);
             rules.Add(path, message);
         }
@@ -224,5 +224,5 @@ public static partial class RunbookLoader
     [GeneratedRegex("""\A\uFEFF?---\r?\n(?:(?!---).*\n)*?runbook[ \t]*:""", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
     private static partial Regex PageMark();
 
-    private static RunbookProblem TooLarge(int size) => new(1, 1, "", $"The document has {size} bytes; at most {MaxBytes} are read.");
+    private static RunbookProblem TooLarge(int size) => new(1, 1, "", $"The document has {size} bytes; the maximum is {MaxBytes}.");
 }

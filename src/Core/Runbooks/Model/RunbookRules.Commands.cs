@@ -20,13 +20,13 @@ internal sealed partial class RunbookRules
         if (command.Shell)
         {
             if (written is RawList)
-                Add(path, "With shell: true the command is one text, not a list.");
+                Add(path, "With shell: true, the command must be a string, not a list.");
             else if (ScriptProblem(command.Argv[0]) is { } problem)
                 Add(path, $"Not safe with shell: true: {problem}.");
         }
         else if (written is RawScalar)
         {
-            Add(path, "The command must be a list of words, or set shell: true to run one text with /bin/sh -c.");
+            Add(path, "The command must be a list of arguments. To run a string with /bin/sh -c, set shell: true.");
         }
         else if (written is RawList { Items.Count: > 0 })
         {
@@ -39,9 +39,9 @@ internal sealed partial class RunbookRules
     private void CheckArgv(string path, IReadOnlyList<string> argv)
     {
         if (argv.Count > 0 && argv[0].Length == 0)
-            Add(path + "[0]", "The program's name is empty.");
+            Add(path + "[0]", "The program name is empty.");
         if (argv.Count > 0 && InputTemplate.HasTemplate(argv[0]))
-            Add(path + "[0]", "The program's name cannot come from an input.");
+            Add(path + "[0]", "The program name cannot come from an input.");
         var refused = InputPlaces.OfArguments(argv, IsHarmless).FindAll(p => p.Problem is not null);
         foreach (var place in refused)
             Add($"{path}[{place.Element}]", Advised(place.Problem!));
@@ -61,7 +61,8 @@ internal sealed partial class RunbookRules
             return problem;
         var shapes = ListInputs.Shapes([script], _lists.Contains).ToList();
         if (shapes.Count > 0 && ScriptInterpreter.Of(script) is { IsShell: false } interpreter)
-            return $"a list cannot stand in a script for {interpreter.Program}; write the command as a list of words, where each item is an argument";
+            return $"a list input cannot be used in a {interpreter.Program} script; write the command as a list so that each item becomes one "
+                + "argument";
         return ListInputs.PlaceProblem([script], isScript: true, _lists.Contains)
             ?? shapes.Select(s => ShellInputs.Problem(ListInputs.Expand(script, s).Script, IsHarmless)).FirstOrDefault(p => p is not null);
     }

@@ -44,7 +44,7 @@ internal sealed partial class RunbookRules
             else if (name.Split('.') is ["steps", var id, var output] && _onHosts.Contains(id) && !StepCondition.Facts.Contains(output))
                 Add(
                     path + ".when",
-                    $"Step {id} finds {output} on each of its hosts, so a condition cannot ask for it. It can ask for steps.{id}.state."
+                    $"Step {id} produces {output} separately for each host, so a condition cannot use it. A condition can use steps.{id}.state."
                 );
         }
     }
@@ -54,12 +54,13 @@ internal sealed partial class RunbookRules
         if (step.Rollback is not { } rollback)
             return;
         if (step.Ask is null != rollback.Ask is null)
-            Add(path + ".rollback", step.Ask is null ? "A command is undone by a command. Only a step that asks people has a rollback that asks."
-                : "What a person did, a person undoes: write `ask` in place of the command.");
+            Add(path + ".rollback", step.Ask is null ? "The rollback of a command step must be a command. Only a manual step can have a manual "
+                + "rollback."
+                : "The rollback of a manual step must also be manual. Use `ask` instead of a command.");
         CheckCommand(path + ".rollback", rollback.Command, StepConnectorTable.Find(step.Connector));
         CheckOther(path + ".rollback", step, rollback.Command);
         if (step.StepId is { } id && _onHosts.Contains(id) && StepTemplates.OwnNeeds(id, rollback.Command).FirstOrDefault() is { } own)
-            Add(path + ".rollback.command", $"{own} has a value for each host, which the step's own rollback cannot use.");
+            Add(path + ".rollback.command", $"{own} has a separate value for each host, so the step's own rollback cannot use it.");
     }
 
     /// <summary>What steps of a group find belongs to their hosts: no step outside can ask for it.</summary>
@@ -75,7 +76,7 @@ internal sealed partial class RunbookRules
         if (step.Wave is not { } wave)
             return;
         if (wave.Hosts.IsEmpty)
-            Add(Group(path), "It needs hosts, for which its steps are done.");
+            Add(Group(path), "A rolling update requires hosts.");
         if (step.StepId is { } own)
             _ofGroup.Add(own);
     }
@@ -86,11 +87,11 @@ internal sealed partial class RunbookRules
     /// <summary>Only a command leaves files: on the worker, or on a host.</summary>
     private void CheckKeep(string path, RunbookStep step)
     {
-        var kind = step.Ask is not null ? "that asks people"
+        var kind = step.Ask is not null ? "that uses ask"
             : StepConnectorTable.Find(step.Connector) is { LeavesFiles: false } ? "with the connector " + step.Connector
             : null;
         if (!step.Keep.IsEmpty && kind is not null)
-            Add(path + ".keep", $"A step {kind} leaves no files. Keep those of a step that runs a command.");
+            Add(path + ".keep", $"A step {kind} does not produce artifacts. Use keep on a step that runs a command.");
     }
 
     /// <summary>What its connector says of a step's command holds for the others too: an input in the text of SQL would be SQL there too.</summary>
@@ -116,9 +117,10 @@ internal sealed partial class RunbookRules
         for (var i = 0; i < preview.Ignore.Length; i++)
             CheckRegex($"{path}.preview.ignore[{i}]", preview.Ignore[i]);
         if (step.Wave is { } wave && !step.Hosts.SequenceEqual(wave.Hosts))
-            Add(path + ".preview", "In a group only steps on its hosts have a preview: it runs before the first host, and elsewhere each host changes more.");
+            Add(path + ".preview",
+                "In a rolling update, only steps that run on its hosts can have a preview, because previews run once, before the first host.");
         else if (StepTemplates.Needs(preview.Command).FirstOrDefault() is { } late)
-            Add(path + ".preview", $"{late} is found by an earlier step: a preview uses inputs and values only.");
+            Add(path + ".preview", $"{late} is an output of an earlier step. A preview can use only inputs and values.");
     }
 
     /// <summary>Checks what the step hands on, and makes it known to the steps after it.</summary>
@@ -128,17 +130,19 @@ internal sealed partial class RunbookRules
         for (var i = 0; Find($"{path}.outputs[{i}]") is RawMap output; i++)
         {
             if (Array.Find(others, f => output[f.Name] is not null) is { } other)
-                Add($"{path}.outputs[{i}].{other.Name}", step.Ask is null ? "Only the answer of a person has this." : "What a person says has no such place.");
+                Add($"{path}.outputs[{i}].{other.Name}", step.Ask is null ? "This field is only allowed in the outputs of a manual step."
+                    : "This field is not allowed in "
+                    + "the outputs of a manual step.");
             if (step.Ask is not null && output["name"] is RawScalar { Text: StepQuestion.AnswerOutput })
-                Add($"{path}.outputs[{i}].name", "answer is what every answer has; choose another name.");
+                Add($"{path}.outputs[{i}].name", "The output name answer is reserved in manual steps. Choose another name.");
         }
 
         if (step.Ask is { Values: not [] } && step.StepId is null)
-            Add(path + ".outputs", "A step with outputs needs an id, by which later steps name them.");
+            Add(path + ".outputs", "A step with outputs needs an id so that later steps can refer to them.");
         if (step.StepId is not { } id)
         {
             if (!step.Outputs.IsEmpty)
-                Add(path + ".outputs", "A step with outputs needs an id, by which later steps name them.");
+                Add(path + ".outputs", "A step with outputs needs an id so that later steps can refer to them.");
             return;
         }
 
@@ -148,16 +152,17 @@ internal sealed partial class RunbookRules
         if (isOnHosts)
             _onHosts.Add(id);
         if (isOnHosts && step.Outputs.Length > HostData.MaxOutputs)
-            Add(path + ".outputs", $"A step on hosts has at most {HostData.MaxOutputs} outputs.");
+            Add(path + ".outputs", $"A step that runs on hosts can have at most {HostData.MaxOutputs} outputs.");
         var names = _found[id] = new HashSet<string>(StringComparer.Ordinal);
         for (var i = 0; i < step.Outputs.Length; i++)
         {
             var output = step.Outputs[i];
             var at = $"{path}.outputs[{i}]";
             if (isOnHosts && output.File is not null)
-                Add(at + ".file", "A file is read on the worker; what a step finds on hosts is taken of its standard output.");
+                Add(at + ".file",
+                    "Output files can only be read on the worker. A step that runs on hosts must take its outputs from standard output.");
             if (StepCondition.Facts.Contains(output.Name))
-                Add(at + ".name", $"{output.Name} is what every step has; choose another name.");
+                Add(at + ".name", $"The output name {output.Name} is reserved. Choose another name.");
             if (!names.Add(output.Name))
                 Add(at + ".name", $"The output {output.Name} is declared twice.");
             if (CheckRegex(at + ".pattern", output.Pattern) && HarmlessInputs.Contains(output))
@@ -173,8 +178,9 @@ internal sealed partial class RunbookRules
         var needs = InputTemplate.Names(commands.SelectMany(c => ofHosts?.SharedWords(c) ?? c.Argv)).SelectMany(Decided);
         if (needs.Where(StepTemplates.IsOfStep).FirstOrDefault(n => _onHosts.Contains(n.Split('.')[1])) is { } name)
             Add(path + ".command", ofHosts is null
-                ? $"{name} has a value for each host: only a step on the same hosts can use it, and each takes its own."
-                : $"{name} has a value for each host: only a variable can have it here, such as -e {name.Split('.')[2]}={{{{{name}}}}}.");
+                ? $"{name} has a separate value for each host, so only a step on the same hosts can use it."
+                : $"{name} has a separate value for each host, so it can only be passed as a variable here, such as -e "
+                    + $"{name.Split('.')[2]}={{{{{name}}}}}.");
     }
 
     /// <summary>Why a name such as <c>steps.find.pid</c> or <c>inputs.mode</c> means nothing here, or null.</summary>
@@ -183,13 +189,13 @@ internal sealed partial class RunbookRules
         if (name.Split('.') is ["inputs", var input])
             return _inputs.Contains(input) ? null : UnknownInput(input);
         if (name.Split('.') is not ["steps", var id, var output])
-            return $"{name} is not a value: write inputs.NAME or steps.ID.NAME.";
+            return $"{name} is not a valid reference. Use inputs.NAME or steps.ID.NAME.";
         if (_uses.Contains(id))
             return StepCondition.Facts.Contains(output)
-                ? $"{id} stands for all steps of another runbook, which have no common {output}: ask for something that the runbook gives back."
+                ? $"{id} refers to all steps of another runbook, which have no single {output}. Use one of that runbook's outputs."
                 : null;
         if (!_found.TryGetValue(id, out var names))
-            return $"No step before this one has the id {id}." + Near(id, _found.Keys.Concat(_uses));
+            return $"No earlier step has the id {id}." + Near(id, _found.Keys.Concat(_uses));
         return names.Contains(output) || (areFactsKnown && StepCondition.Facts.Contains(output))
             ? null
             : $"Step {id} has no output {output}." + Near(output, names);

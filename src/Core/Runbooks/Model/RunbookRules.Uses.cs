@@ -45,7 +45,7 @@ internal sealed partial class RunbookRules
         foreach (var part in texts.SelectMany(InputTemplate.Parse))
         {
             if (part is TemplatePart.Unknown unknown)
-                Add(path, $"{ShapeChecker.Shown(unknown.Text)} is not a template: write {{{{inputs.name}}}} or {{{{steps.id.name}}}}.");
+                Add(path, $"{ShapeChecker.Shown(unknown.Text)} is not a valid template. Use {{{{inputs.name}}}} or {{{{steps.id.name}}}}.");
             else if (part is TemplatePart.Input found && StepTemplates.IsOfStep(found.Name))
             {
                 if (!isStored && NameProblem(found.Name, areFactsKnown: false) is { } problem)
@@ -66,7 +66,7 @@ internal sealed partial class RunbookRules
         {
             var path = "outputs." + output.Name;
             if (StepCondition.Facts.Contains(output.Name))
-                Add(path, $"{output.Name} is what every step has; choose another name.");
+                Add(path, $"The output name {output.Name} is reserved. Choose another name.");
             else if (InputTemplate.Parse(output.Value) is [TemplatePart.Input value] && NameProblem(value.Name, areFactsKnown: false) is { } problem)
                 Add(path, problem);
         }

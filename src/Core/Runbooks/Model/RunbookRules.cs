@@ -28,18 +28,18 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
         _harmless = HarmlessInputs.Of(runbook.Declared());
         _lists = [.. runbook.Declared().Where(i => i.Type == InputType.List).Select(i => i.Name)];
         if (runbook.Match is { TicketPrefix: null, Service: null })
-            Add("match", "Needs ticket_prefix or service.");
+            Add("match", "Specify ticket_prefix or service.");
         CheckInputs(runbook);
         CheckArguments(runbook);
         CheckTemplates("targets", new RawReader((RawMap)root).Texts("targets"));
         if (runbook.Prechecks.Length + runbook.Steps.Length + runbook.Postchecks.Length is var count && count > RunbookShapes.MaxSteps)
-            Add("steps", $"A runbook has at most {RunbookShapes.MaxSteps} steps in all phases together, this one has {count}.");
+            Add("steps", $"A runbook can have at most {RunbookShapes.MaxSteps} steps across all phases; this one has {count}.");
         CheckSteps("prechecks", runbook.Prechecks, runbook);
         CheckSteps("steps", runbook.Steps, runbook);
         CheckSteps("postchecks", runbook.Postchecks, runbook);
         CheckOutputs(runbook);
         foreach (var (path, text) in OpenPoint.Of((RawMap)root))
-            Add(path, $"Still open: {text.TrimEnd('.')}. When that is settled, delete this point.", OpenPoint.Code);
+            Add(path, $"Unresolved: {text.TrimEnd('.')}. Resolve this item, then delete it.", OpenPoint.Code);
     }
 
     private void CheckInputs(Runbook runbook)
@@ -54,11 +54,11 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
             var patternGood = CheckRegex(path + ".pattern", input.Pattern);
             var limits = patternGood ? input : input with { Pattern = null };
             if (input.Type == InputType.File && (input.Default is not null || input.Pattern is not null || !input.Enum.IsEmpty))
-                Add(path, "A file has no default, pattern or enum.");
+                Add(path, "A file input cannot have a default, pattern or enum.");
             if (input.Type == InputType.File && runbook.Inputs.Take(i + 1).Count(f => f.Type == InputType.File) > FileInputs.Most)
-                Add(path, $"A runbook has at most {FileInputs.Most} inputs of type file.");
+                Add(path, $"A runbook can have at most {FileInputs.Most} inputs of type file.");
             if (input.Type != InputType.List && Find(path + ".default") is RawList)
-                Add(path + ".default", "Only an input of type list has several values.");
+                Add(path + ".default", "Only an input of type list can have multiple values.");
             if (input.Default is not null && InputValues.Problem(limits, input.Default) is { } problem)
                 Add(path + ".default", $"The default {problem}");
             for (var e = 0; e < input.Enum.Length; e++)
@@ -84,7 +84,7 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
 
             // People read its output as what they approve.
             if (!isStored && step.Name.StartsWith(PlannedPreview.StepName, StringComparison.Ordinal))
-                Add(path + ".name", $"The names of previews begin with '{PlannedPreview.StepName.TrimEnd()}', and no others.");
+                Add(path + ".name", $"Step names that start with '{PlannedPreview.StepName.TrimEnd()}' are reserved for previews.");
 
             var connector = StepConnectorTable.Find(step.Connector);
             CheckCommand(path, step.Command, connector);
@@ -93,7 +93,7 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
             CheckReach(path, step);
             if (connector is { TakesLists: false }
                 && ListInputs.Shapes(step.Command.Argv.RemoveAll(w => connector.HoldsLists(w, _lists.Contains)), _lists.Contains).Any())
-                Add(path + ".command", $"A command with connector: {step.Connector} takes no list.");
+                Add(path + ".command", $"A command with connector: {step.Connector} cannot use a list input.");
             foreach (var (field, message) in ConnectorRules.Problems(step))
                 Add($"{path}.{field}", message);
             CheckCredentials(path, step);
@@ -107,14 +107,14 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
             if (step.Quorum is not null && !QuorumExpression.TryParse(step.Quorum, out _, out var problem))
                 Add(path + ".approval.quorum", problem);
             if (step.ActionBudget is not null && step.Targets.IsEmpty)
-                Add(path + ".action_budget", "An action budget needs targets.");
+                Add(path + ".action_budget", "action_budget requires targets.");
         }
     }
 
     private void CheckFailure(string path, RunbookStep step, Runbook runbook)
     {
         if (step.RequiresRollback && step.Rollback is null)
-            Add(path + ".requires_rollback", "A step that requires a rollback needs one.");
+            Add(path + ".requires_rollback", "A step with requires_rollback: true must define a rollback.");
         if (step.Irreversible && step.Rollback is not null)
             Add(path + ".irreversible", "An irreversible step cannot have a rollback.");
         if (
@@ -122,12 +122,12 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
             && !runbook.Numbered().TakeWhile(s => !ReferenceEquals(s.Step, step)).Append((default, step))
                 .Any(s => s.Step is { Rollback: not null } or { Use: not null })
         )
-            Add(path + ".on_failure", "on_failure: rollback needs a rollback, of this step or of one before it.");
+            Add(path + ".on_failure", "on_failure: rollback requires a rollback on this step or an earlier one.");
         // A runbook that names no environments is not written for prod; there the profile overrules it (FailureRules). The normal form names all.
         if (!isStored && step.OnFailure == OnFailure.Fail && Find("environments") is not null && runbook.Environments.Contains(TargetEnvironment.Prod))
             Add(
                 path + ".on_failure",
-                "on_failure: fail is not allowed in prod, where rollback is mandatory. Use pause or rollback, or take prod out of environments."
+                "on_failure: fail is not allowed in prod, where rollback is mandatory. Use pause or rollback, or remove prod from environments."
             );
     }
 
@@ -148,7 +148,7 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
         }
 
         if (step.Cwd.Split('/').Contains(".."))
-            Add(path + ".cwd", "The working folder may not hold .. parts.");
+            Add(path + ".cwd", "The working directory must not contain .. segments.");
     }
 
     private void CheckCredentials(string path, RunbookStep step)
@@ -166,7 +166,7 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
                 Add($"{path}.credentials[{i}].env", $"The variable {name} is used twice.");
             if (name is "PATH" or "HOME" or "IFS" or "ENV" or "BASH_ENV"
                 || name.StartsWith("LD_", StringComparison.Ordinal) || name.StartsWith("CAVRA_", StringComparison.Ordinal))
-                Add($"{path}.credentials[{i}].env", $"The variable {name} may not be set.");
+                Add($"{path}.credentials[{i}].env", $"The variable {name} is reserved and cannot be set.");
         }
     }
 
@@ -178,8 +178,8 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
             foreach (var part in InputTemplate.Parse(texts[i]))
             {
                 if (part is TemplatePart.Unknown unknown)
-                    Add(at, $"{ShapeChecker.Shown(unknown.Text)} is not a template: write {{{{inputs.name}}}} or {{{{steps.id.name}}}}. "
-                        + "For a Go template, write {{(json .Config)}} or {{- end}}.");
+                    Add(at, $"{ShapeChecker.Shown(unknown.Text)} is not a valid template. Use {{{{inputs.name}}}} or {{{{steps.id.name}}}}. For a Go "
+                        + "template, write {{(json .Config)}} or {{- end}}.");
                 else if (part is TemplatePart.Input found && StepTemplates.IsOfStep(found.Name))
                     CheckFound(path, at, found.Name);
                 else if (part is TemplatePart.Input decided && _decided.TryGetValue(decided.Name, out var needs))
@@ -187,7 +187,7 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
                 else if (part is TemplatePart.Input input && !_inputs.Contains(input.Name))
                     Add(at, UnknownInput(input.Name));
                 else if (part is TemplatePart.Input file && _files.Contains(file.Name) && !path.EndsWith("command", StringComparison.Ordinal))
-                    Add(at, $"{file.Name} is a file, which can only stand in commands.");
+                    Add(at, $"{file.Name} is a file input, which can only be used in commands.");
             }
         }
 
@@ -199,7 +199,7 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
     private void CheckFound(string path, string at, string name)
     {
         var problem = path.EndsWith("command", StringComparison.Ordinal) ? NameProblem(name, areFactsKnown: false)
-            : "What steps find can only stand in commands: this must be known before the run starts.";
+            : "Step outputs can only be used in commands. This field must be known before the run starts.";
         if (problem is not null)
             Add(at, problem);
     }
@@ -211,18 +211,19 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
         {
             var path = IsStored ? EnvironmentValue.StoredField : $"{EnvironmentValue.Field}.{value.Name[EnvironmentValue.Prefix.Length..]}";
             if (runbook.Inputs.Any(i => i.Name == value.Name))
-                Add(path, $"An input has the name {value.Name}, which stands for this value.");
+                Add(path, $"The input name {value.Name} conflicts with this value.");
             if (value.Problem(runbook.Environments) is { } problem)
                 Add(path, problem);
         }
     }
 
     private string UnknownInput(string name) => name.StartsWith(StepWave.HostPrefix, StringComparison.Ordinal)
-        ? $"{{{{{name}}}}} has a meaning only in the `{StepWave.Field}` of a step, which are done for one host after the other."
+        ? $"{{{{{name}}}}} can only be used in the nested `{StepWave.Field}` of a rolling update."
         : name.StartsWith(EnvironmentValue.Prefix, StringComparison.Ordinal)
-        ? $"There is no value {name[EnvironmentValue.Prefix.Length..]} under `values`."
+        ? $"The value {name[EnvironmentValue.Prefix.Length..]} is not defined under `values`."
             + (NearMiss.Find(name, _inputs) is { } meant ? $" Did you mean {meant[(meant.IndexOf('_') + 1)..]}?" : "")
-        : $"The template names the input {name}, which is not declared." + (NearMiss.Find(name, _inputs) is { } near ? $" Did you mean {near}?" : "");
+        : $"The template refers to the input {name}, which is not declared."
+            + (NearMiss.Find(name, _inputs) is { } near ? $" Did you mean {near}?" : "");
 
     private bool CheckRegex(string path, string? pattern)
     {
@@ -235,8 +236,8 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
         }
         catch (Exception error) when (error is ArgumentException or NotSupportedException)
         {
-            var reason = error is NotSupportedException ? "look-arounds, back-references and atomic groups are not supported" : error.Message;
-            Add(path, $"Not a usable expression: {reason}");
+            var reason = error is NotSupportedException ? "lookarounds, backreferences and atomic groups are not supported" : error.Message;
+            Add(path, $"Invalid regular expression: {reason}");
             return false;
         }
     }

@@ -6,7 +6,8 @@ namespace Cavra.Actors.Runbooks.Model;
 public static partial class SecretInput
 {
     /// <summary>What to say where somebody may be about to give one.</summary>
-    public const string Advice = "Everybody who sees the run sees this value. Store a secret as a credential, and name it under the step's 'credentials'";
+    public const string Advice =
+        "Anyone who can view the run can see this value. Save secrets as credentials and list them under the step's 'credentials'";
 
     /// <summary>Whether an input of this name is likely a secret: <c>password</c>, <c>apiToken</c>, but no <c>password_file</c>.</summary>
     public static bool IsNamed(string name) => Name().IsMatch(name);

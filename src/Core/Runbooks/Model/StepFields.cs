@@ -15,34 +15,36 @@ internal static class StepFields
 {
     public static readonly StepField[] All =
     [
-        StepField.Text("name", new TextShape("One line for people.", 200), s => s.Name, (s, v) => s.Name = v) with { IsRequired = true },
-        StepField.Text("description", new TextShape("What it is for and what to look at; shown to those who decide.", 2000, Multiline: true),
+        StepField.Text("name", new TextShape("A one-line name for the step.", 200), s => s.Name, (s, v) => s.Name = v) with { IsRequired = true },
+        StepField.Text("description", new TextShape("The purpose of the step and what to check. Shown to approvers.", 2000, Multiline: true),
             s => s.Description, (s, v) => s.Description = v).Planned((s, v) => s with { Description = v[0] }, s => StepParts.One(s.Description)) with
         {
             Since = FormatLevel.Third,
-            Decides = "what people read of it",
+            Decides = "the description",
         },
         new("command", StepParts.Command, (s, read) => s.Command = StepParts.ReadCommand(read), (json, s) => StepParts.WriteCommand(json, s.Command))
         {
             IsRequired = true,
         },
-        StepField.Flag("shell", "Whether command is a script for /bin/sh -c.",
+        StepField.Flag("shell", "Whether the command is a script that runs with /bin/sh -c.",
             s => s.Command.Shell, (s, v) => s.Command = s.Command with { Shell = v }),
         new("timeout", StepParts.Timeout,
             (s, read) => s.Timeout = read.Duration("timeout") ?? s.Timeout, (json, s) => json.Duration("timeout", s.Timeout)),
-        StepField.Text("cwd", new TextShape("Working folder in the sandbox; /work when absent.", 4096, "^/", "an absolute path"),
+        StepField.Text("cwd", new TextShape("The working directory in the sandbox. Default: /work.", 4096, "^/", "an absolute path"),
             s => s.Cwd, (s, v) => s.Cwd = v) with { Shown = s => s.WorkingDirectory == "/work" ? [] : [s.WorkingDirectory] },
-        new("blast_radius", new ChoiceShape("How much it can break; low when absent.", "low", "medium", "high"),
+        new("blast_radius", new ChoiceShape("The potential impact of the step. Default: low.", "low", "medium", "high"),
             (s, read) => s.BlastRadius = read.Choice<BlastRadius>("blast_radius") ?? s.BlastRadius,
             (json, s) => json.Text("blast_radius", s.BlastRadius.WireName())),
-        StepField.Flag("critical", "A human always decides it.", s => s.Critical, (s, v) => s.Critical = v),
-        StepField.Flag("destructive", "It destroys something; needs two approvals.", s => s.Destructive, (s, v) => s.Destructive = v),
-        StepField.Flag("idempotent", "Running it twice does no harm.", s => s.Idempotent, (s, v) => s.Idempotent = v),
-        StepField.Flag("irreversible", "It cannot be undone.", s => s.Irreversible, (s, v) => s.Irreversible = v),
-        StepField.Fraction("confidence_score", "The author's confidence; 0 when absent.", s => s.ConfidenceScore, (s, v) => s.ConfidenceScore = v),
-        StepField.Fraction("auto_approve_threshold", "Confidence from which it may be approved automatically; 0.95 when absent.",
+        StepField.Flag("critical", "Whether the step always requires approval.", s => s.Critical, (s, v) => s.Critical = v),
+        StepField.Flag("destructive",
+            "Whether the step is destructive. A destructive step needs two approvals.", s => s.Destructive, (s, v) => s.Destructive = v),
+        StepField.Flag("idempotent", "Whether the step is safe to run more than once.", s => s.Idempotent, (s, v) => s.Idempotent = v),
+        StepField.Flag("irreversible", "Whether the step cannot be rolled back.", s => s.Irreversible, (s, v) => s.Irreversible = v),
+        StepField.Fraction("confidence_score",
+            "The author's confidence in the step, from 0 to 1. Default: 0.", s => s.ConfidenceScore, (s, v) => s.ConfidenceScore = v),
+        StepField.Fraction("auto_approve_threshold", "The minimum confidence_score for auto-approval. Default: 0.95.",
             s => s.AutoApproveThreshold, (s, v) => s.AutoApproveThreshold = v),
-        new("requires_rollback", new BooleanShape("Whether a failure rolls it back by itself."),
+        new("requires_rollback", new BooleanShape("Whether the step is rolled back automatically after a failure."),
             (s, read) => s.RequiresRollback = read.Bool("requires_rollback", absent: StepParts.IsUndoneAfterFailure(read)),
             (json, s) => json.Flag("requires_rollback", s.RequiresRollback)),
         new("rollback", StepParts.Rollback, (s, read) => s.Rollback = StepParts.ReadRollback(read), StepParts.WriteRollback),
@@ -55,23 +57,25 @@ internal static class StepFields
             Capability = StepPreview.Capability,
         },
         new("retry", StepParts.Retry, StepParts.ReadRetry, StepParts.WriteRetry) { Shown = StepParts.ShownRetry },
-        new("credentials", new ListShape("Credentials it is given.", StepParts.Credential, 0, 16),
+        new("credentials", new ListShape("The credentials that the step can use.", StepParts.Credential, 0, 16),
             (s, read) => s.Credentials = [.. read.List("credentials").Select(StepParts.ReadCredential).OfType<StepCredential>()],
             (json, s) => json.List("credentials", s.Credentials, StepParts.WriteCredential)),
         new("expect", StepParts.Expect, StepParts.ReadExpect, StepParts.WriteExpect) { Shown = StepParts.ShownExpect },
-        new("on_failure", new ChoiceShape("What a failure does; never weaker than the profile.", "rollback", "pause", "fail", "continue"),
+        new("on_failure", new ChoiceShape(
+            "The action to take if the step fails. It cannot be less strict than the profile.", "rollback", "pause", "fail", "continue"),
             (s, read) => s.OnFailure = read.Choice<OnFailure>("on_failure"),
             (json, s) => json.Text("on_failure", s.OnFailure?.WireName())),
         new("approval", StepParts.Approval, (s, read) => s.Quorum = read.Map("approval")?.Text("quorum"), StepParts.WriteApproval),
-        StepField.Texts("writable", new ListShape("Host paths it may write.", StepParts.AbsolutePath, 0, 32, Unique: true),
-            s => s.Writable, (s, v) => s.Writable = v) with { Decides = "which paths it may write" },
-        StepField.Texts("network", new ListShape("Egress allowed, host:port.", new TextShape("host:port", 300), 0, 32, Unique: true),
-            s => s.Network, (s, v) => s.Network = v) with { Decides = "which addresses it may reach" },
-        StepField.Texts("targets", new ListShape("What is acted on, such as host:db-1; for locks and budgets.",
-            new TextShape("One target.", 256), 0, 32, Unique: true), s => s.Targets, (s, v) => s.Targets = v) with
+        StepField.Texts("writable", new ListShape("The paths on the worker that the step can write to.", StepParts.AbsolutePath, 0, 32, Unique: true),
+            s => s.Writable, (s, v) => s.Writable = v) with { Decides = "the writable paths" },
+        StepField.Texts("network", new ListShape(
+            "The network destinations that the step can connect to, as host:port.", new TextShape("host:port", 300), 0, 32, Unique: true),
+            s => s.Network, (s, v) => s.Network = v) with { Decides = "the network destinations" },
+        StepField.Texts("targets", new ListShape("The resources that the step acts on, such as host:db-1. Used for locks and action budgets.",
+            new TextShape("A target.", 256), 0, 32, Unique: true), s => s.Targets, (s, v) => s.Targets = v) with
         {
             IsShared = true,
-            Decides = "which targets it locks",
+            Decides = "the locked targets",
         },
         // The runbook's budget is for steps with targets only, which have been read by now.
         new("action_budget", StepParts.Budget,
@@ -79,13 +83,13 @@ internal static class StepFields
         {
             IsShared = true,
         },
-        new("connector", new ChoiceShape("Where it acts; command when absent, ssh with hosts.", StepConnectorTable.Names),
+        new("connector", new ChoiceShape("The connector that runs the step. Default: command, or ssh if hosts is set.", StepConnectorTable.Names),
             (s, read) => s.Connector = read.Text("connector") ?? StepParts.ConnectorFor(StepParts.ReadHosts(read, s)),
             (json, s) => json.Text("connector", s.Connector == StepConnectorTable.Default ? null : s.Connector)),
         new("hosts", StepParts.Hosts, (s, read) => s.Hosts = StepParts.ReadHosts(read, s), (json, s) => json.Texts("hosts", s.Hosts))
         {
             IsShared = true,
-            Decides = "on which hosts it acts",
+            Decides = "the hosts",
             Get = s => s.Hosts,
             Set = (s, v) => s.Hosts = v,
         },
@@ -94,7 +98,7 @@ internal static class StepFields
             (json, s) => json.Texts("inventory", s.Inventory))
         {
             Since = FormatLevel.Fourth,
-            Decides = "which hosts it knows of",
+            Decides = "the inventory hosts",
             Get = s => s.Inventory,
             Set = (s, v) => s.Inventory = v,
             Shown = s => s.Inventory.IsDefaultOrEmpty ? [] : [RangeText.Of(s.Inventory.Select(h => h.Name))],
@@ -118,14 +122,14 @@ internal static class StepFields
         {
             IsShared = true,
         },
-        StepField.Flag("lock", "Whether its hosts are locked against other runs; true when absent.", s => s.Lock, (s, v) => s.Lock = v),
-        StepField.Texts("services", new ListShape("Units that it may start, stop, restart and reload on the worker's machine.",
+        StepField.Flag("lock", "Whether to lock the step's hosts against other runs. Default: true.", s => s.Lock, (s, v) => s.Lock = v),
+        StepField.Texts("services", new ListShape("The systemd units that the step can start, stop, restart and reload on the worker.",
             new TextShape("A unit, such as nginx.", 255), 1, 32, Unique: true), s => s.Services, (s, v) => s.Services = v) with
         {
             Shown = s => s.Services,
         },
-        StepField.Text("id", StepParts.Name("Name by which later steps read what it found."), s => s.StepId, (s, v) => s.StepId = v),
-        new("ask", new TextShape("In place of a command: what a person looks at, does or decides, in Markdown.", 8000, Multiline: true),
+        StepField.Text("id", StepParts.Name("The ID that later steps use to refer to this step's outputs."), s => s.StepId, (s, v) => s.StepId = v),
+        new("ask", new TextShape("Instructions for a manual step, in Markdown. Use instead of command.", 8000, Multiline: true),
             StepParts.ReadAsk, (json, s) => json.Text("ask", s.Ask is null ? null : s.Command.Argv[^1]))
         {
             Since = FormatLevel.Third,
@@ -142,7 +146,8 @@ internal static class StepFields
             Since = FormatLevel.Fourth,
             IsStoredOnly = true,
         },
-        new("answers", new ListShape("Answers to choose from, as {{steps.ID.answer}}; done when absent.", new WordShape("An answer.", 100), 1, 20,
+        new("answers", new ListShape("The answers to choose from. The selected answer is available as {{steps.ID.answer}}. Default: done.",
+            new WordShape("An answer.", 100), 1, 20,
             Unique: true), (s, read) => s.Ask = s.Ask is { } ask ? ask with { Answers = read.Texts("answers") } : null,
             (json, s) => json.Texts("answers", s.Ask?.Answers ?? []))
         {
@@ -153,18 +158,21 @@ internal static class StepFields
         {
             Since = FormatLevel.Third,
         },
-        new("outputs", new ListShape("What it finds, or the answer says, for later steps, as {{steps.ID.NAME}}.", StepParts.Output, 1, 32),
+        new("outputs", new ListShape(
+            "Values from the step's output or answer, available to later steps as {{steps.ID.NAME}}.", StepParts.Output, 1, 32),
             StepParts.ReadOutputs, StepParts.WriteOutputs),
         StepField.Texts("keep", StepParts.Keep, s => s.Keep, (s, v) => s.Keep = v)
             .Planned((s, v) => s with { Keep = v }, s => s.Keep.IsDefault ? [] : s.Keep) with
         {
             Since = FormatLevel.Third,
             Capability = KeptFile.Capability,
-            Decides = "which files are stored",
+            Decides = "the artifacts",
         },
-        StepField.Text("when", new TextShape("It runs only when this holds, such as inputs.mode == 'full' or int(steps.find.count) > 0.",
+        StepField.Text("when", new TextShape(
+            "Run the step only if this condition is true, such as inputs.mode == 'full' or int(steps.find.count) > 0.",
             StepCondition.MaxLength), s => s.When, (s, v) => s.When = v),
-        StepField.Flag("check", "Whether it was a check of the used runbook.", s => s.IsCheck, (s, v) => s.IsCheck = v) with { IsStoredOnly = true },
+        StepField.Flag("check", "Whether the step was a pre-check or post-check in the included runbook.",
+            s => s.IsCheck, (s, v) => s.IsCheck = v) with { IsStoredOnly = true },
         new("wave", StepWave.Stored, (s, read) => s.Wave = StepWave.ReadStored(read) ?? s.Wave, StepWave.Write)
         {
             Since = FormatLevel.Third,

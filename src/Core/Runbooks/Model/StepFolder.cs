@@ -13,14 +13,16 @@ public sealed record StepFolder(string Path, long Size = 0, string? Sha256 = nul
     /// <summary>The field of a step.</summary>
     public const string Field = "folder";
 
-    private static readonly Shape Text = new TextShape("A folder, seen from the runbook.", 180, "^[^/~]", "a path that begins at the runbook, such as playbooks");
+    private static readonly Shape Text = new TextShape("A folder path relative to the runbook.", 180, "^[^/~]",
+        "a path relative to the runbook, such as playbooks");
 
     internal static readonly Shape Shape = new EitherShape(
-        "What it runs, for connector: ansible: a folder that lies beside the runbook and is stored with it, such as playbooks.",
+        "For connector: ansible, the folder that contains the playbooks, such as playbooks. It is relative to the runbook and saved with it.",
         new MapShape("A stored folder.",
             new FieldShape("path", Text, true),
-            new FieldShape("size", new IntegerShape("Bytes of its archive.", 0, InputFile.MaxBytes), true),
-            new FieldShape("sha256", new TextShape("Digest of its archive.", 64, "^[0-9a-f]{64}$", "a SHA-256 in lower-case hex"), true)),
+            new FieldShape("size", new IntegerShape("The archive size in bytes.", 0, InputFile.MaxBytes), true),
+            new FieldShape("sha256", new TextShape(
+                "The SHA-256 digest of the archive.", 64, "^[0-9a-f]{64}$", "a SHA-256 digest in lowercase hex"), true)),
         Text);
 
     internal static StepFolder? Read(RawReader step) =>

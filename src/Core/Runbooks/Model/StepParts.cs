@@ -16,7 +16,7 @@ internal static class StepParts
     public static ImmutableArray<string> One(string? text) => text is null ? [] : [text];
 
     public static readonly Shape Timeout = new DurationShape(
-        "Time limit of one attempt; 5m when absent.",
+        "The timeout for each attempt. Default: 5m.",
         TimeSpan.FromSeconds(1),
         TimeSpan.FromHours(24)
     );
@@ -24,12 +24,12 @@ internal static class StepParts
     public static readonly Shape AbsolutePath = new TextShape("An absolute path.", 4096, "^(/|\\{\\{)", "an absolute path");
 
     public static readonly ListShape Keep = new(
-        "Files in its folder that are stored with the run; * and ? match within a folder, ** any folders.",
+        "Files in the working directory to save as artifacts. * and ? match within a directory, and ** matches any number of directories.",
         new TextShape(
-            "dump.sql.gz, or reports/*.html.",
+            "A file name or pattern, such as dump.sql.gz or reports/*.html.",
             KeptFile.MaxName,
             KeptFile.PatternShape,
-            "a path in the step's folder, without .. and the characters \\ $ ` ; | < > \""
+            "a path in the step's working directory, without .. or the characters \\ $ ` ; | < > \""
         )
         {
             TakesInputs = true,
@@ -41,11 +41,12 @@ internal static class StepParts
     );
 
     /// <summary>A name that templates use.</summary>
-    public static TextShape Name(string description) => new(description, 64, "^[A-Za-z_][A-Za-z0-9_]*$", "letters, digits and underscore");
+    public static TextShape Name(string description) => new(description, 64, "^[A-Za-z_][A-Za-z0-9_]*$", "letters, digits and underscores");
 
-    public static readonly Shape Command = new EitherShape("What runs: a list of words, or one script with shell: true.",
-        new ListShape("Program and arguments, one element each; never read by a shell.", new WordShape("One argument.", 32 * 1024), 1, 256),
-        new TextShape("A script for /bin/sh -c; needs shell: true.", 32 * 1024, Multiline: true));
+    public static readonly Shape Command = new EitherShape("The command must be a list of arguments, or a script with shell: true.",
+        new ListShape("The program and its arguments, one per element. They are not interpreted by a shell.",
+            new WordShape("One argument.", 32 * 1024), 1, 256),
+        new TextShape("A script that runs with /bin/sh -c. Requires shell: true.", 32 * 1024, Multiline: true));
 
     public static StepCommand ReadCommand(RawReader read) =>
         new() { Argv = read.Texts("command") is { IsEmpty: false } words ? words : [read.Text("command") ?? ""], Shell = read.Bool("shell") };
@@ -58,31 +59,34 @@ internal static class StepParts
             json.Texts("command", command.Argv);
     }
 
-    public static readonly TextShape Account = new("Account that it becomes on its hosts, such as root; the one that logs in when absent.",
-        HostRules.MaxUser, "^[A-Za-z0-9_][A-Za-z0-9._+@-]*$", "an account name");
+    public static readonly TextShape Account = new("The user to run as on the hosts, such as root. Default: the login user.",
+        HostRules.MaxUser, "^[A-Za-z0-9_][A-Za-z0-9._+@-]*$", "a user name");
 
-    public static readonly TextShape Answerer = new("The group or role that answers; whoever may operate the run when absent.", 128);
+    public static readonly TextShape Answerer = new("The group or role that can answer. Default: anyone who can operate the run.", 128);
 
-    public static readonly Shape Rollback = new MapShape("How the step is undone.",
+    public static readonly Shape Rollback = new MapShape("How to roll back the step.",
         new FieldShape("command", Command, true),
-        new FieldShape("shell", new BooleanShape("Whether command is a script.")),
-        new FieldShape("become", Account with { Description = "Account that it becomes on the hosts; that of the step when absent." }) { Since = FormatLevel.Third },
+        new FieldShape("shell", new BooleanShape("Whether the command is a script.")),
+        new FieldShape("become", Account with { Description =
+            "The user to run the rollback as on the hosts. Default: the step's user." }) { Since = FormatLevel.Third },
         new FieldShape("timeout", Timeout),
         new FieldShape(
             "conditions",
-            new ListShape("When it runs; [failure] when absent.", new ChoiceShape("A condition.", "failure", "manual"), 1, 2, Unique: true)
+            new ListShape("The conditions that trigger the rollback. Default: [failure].",
+                new ChoiceShape("A condition.", "failure", "manual"), 1, 2, Unique: true)
         ),
-        new FieldShape("ask", new TextShape("In place of a command: what a person does to undo a step that asks, in Markdown.", 8000, Multiline: true))
+        new FieldShape("ask", new TextShape(
+            "Instructions for rolling back a manual step, in Markdown. Use instead of command.", 8000, Multiline: true))
         {
             Since = FormatLevel.Fourth,
         },
-        new FieldShape("by", Answerer with { Description = "The group or role that does it; that of the step when absent." })
+        new FieldShape("by", Answerer with { Description = "The group or role that performs the rollback. Default: the same as for the step." })
         {
             Since = FormatLevel.Fourth,
         }
     )
     {
-        Substitutes = [new("ask", "command", Own: ["by"], Shared: ["timeout", "conditions"], "A person does the rest.")],
+        Substitutes = [new("ask", "command", Own: ["by"], Shared: ["timeout", "conditions"], "A manual rollback does not run a command.")],
     };
 
     public static RollbackCommand? ReadRollback(RawReader step) => step.Map("rollback") is not { } read ? null : new(
@@ -130,8 +134,8 @@ internal static class StepParts
     public static bool IsUndoneAfterFailure(RawReader step) => ReadRollback(step)?.Conditions.Contains("failure") ?? false;
 
     public static readonly Shape Retry = new MapShape("Retries.",
-        new FieldShape("max_attempts", new IntegerShape("Retries after the first run.", 0, 10)),
-        new FieldShape("backoff", new DurationShape("Wait before a retry; 5s when absent.", TimeSpan.Zero, TimeSpan.FromHours(1))));
+        new FieldShape("max_attempts", new IntegerShape("The maximum number of retries after the first attempt.", 0, 10)),
+        new FieldShape("backoff", new DurationShape("The delay before each retry. Default: 5s.", TimeSpan.Zero, TimeSpan.FromHours(1))));
 
     public static void ReadRetry(RunbookStep step, RawReader read)
     {
@@ -146,16 +150,18 @@ internal static class StepParts
     });
 
     public static ImmutableArray<string> ShownRetry(PlannedStep step) =>
-        step.MaxRetries == 0 ? [] : [$"up to {step.MaxRetries} times, {DurationText.Format(TimeSpan.FromSeconds(step.RetryBackoffSeconds))} apart"];
+        step.MaxRetries == 0 ? [] : [$"{(step.MaxRetries == 1 ? "1 retry after" : $"up to {step.MaxRetries} retries, each after")} "
+            + $"{DurationText.Format(TimeSpan.FromSeconds(step.RetryBackoffSeconds))}"];
 
     private static readonly Shape CredentialId =
-        new TextShape("Id of a credential.", 128, "^[A-Za-z0-9][A-Za-z0-9._-]*$", "letters, digits, dot, dash, underscore");
+        new TextShape("A credential ID.", 128, "^[A-Za-z0-9][A-Za-z0-9._-]*$", "letters, digits, dots, dashes and underscores");
 
-    public static readonly Shape Credential = new EitherShape("A credential id, or an object with id, env and ttl.", CredentialId,
+    public static readonly Shape Credential = new EitherShape("A credential must be an ID, or an object with id, env and ttl.", CredentialId,
         new MapShape("A credential with options.",
             new FieldShape("id", CredentialId, true),
-            new FieldShape("env", new TextShape("Variable that holds it inside the step.", 128, "^[A-Za-z_][A-Za-z0-9_]*$", "a variable name")),
-            new FieldShape("ttl", new DurationShape("Lease length, at most 5m.", TimeSpan.FromSeconds(1), StepCredential.MaxTtl))));
+            new FieldShape("env", new TextShape(
+                "The environment variable that contains the credential in the step.", 128, "^[A-Za-z_][A-Za-z0-9_]*$", "a variable name")),
+            new FieldShape("ttl", new DurationShape("The lease duration. Maximum: 5m.", TimeSpan.FromSeconds(1), StepCredential.MaxTtl))));
 
     public static StepCredential? ReadCredential(RawNode node) => node switch
     {
@@ -172,9 +178,9 @@ internal static class StepParts
         json.Duration("ttl", credential.Ttl);
     }
 
-    public static readonly Shape Expect = new MapShape("What counts as success.",
-        new FieldShape("exit_code", new IntegerShape("Expected exit code; 0 when absent.", 0, 255)),
-        new FieldShape("stdout_matches", new TextShape("Expression found in standard output.", 1024)));
+    public static readonly Shape Expect = new MapShape("The success criteria for the step.",
+        new FieldShape("exit_code", new IntegerShape("The expected exit code. Default: 0.", 0, 255)),
+        new FieldShape("stdout_matches", new TextShape("A regular expression that must match in standard output.", 1024)));
 
     public static void ReadExpect(RunbookStep step, RawReader read)
     {
@@ -191,11 +197,11 @@ internal static class StepParts
     public static ImmutableArray<string> ShownExpect(PlannedStep step) =>
     [
         .. step.Expect.ExitCode == 0 ? [] : One($"exit code {step.Expect.ExitCode}"),
-        .. step.Expect.StdoutMatches is { } pattern ? One("output with " + pattern) : [],
+        .. step.Expect.StdoutMatches is { } pattern ? One("output matching " + pattern) : [],
     ];
 
-    public static readonly Shape Approval = new MapShape("Who decides its gate.",
-        new FieldShape("quorum", new TextShape("For example: 1 of sre and 1 of dba.", 500), true));
+    public static readonly Shape Approval = new MapShape("Who must approve the step.",
+        new FieldShape("quorum", new TextShape("The required approvers, such as 1 of sre and 1 of dba.", 500), true));
 
     public static void WriteApproval(NormalFormWriter json, RunbookStep step)
     {
@@ -203,9 +209,9 @@ internal static class StepParts
             json.Object("approval", step.Quorum, static (json, quorum) => json.Text("quorum", quorum));
     }
 
-    public static readonly Shape Budget = new MapShape("How often one target may be acted on.",
-        new FieldShape("per", new DurationShape("The window.", TimeSpan.FromSeconds(1), TimeSpan.FromDays(366)), true),
-        new FieldShape("max", new IntegerShape("Actions within the window.", 1, 10_000), true));
+    public static readonly Shape Budget = new MapShape("A rate limit for actions on each target.",
+        new FieldShape("per", new DurationShape("The time window.", TimeSpan.FromSeconds(1), TimeSpan.FromDays(366)), true),
+        new FieldShape("max", new IntegerShape("The maximum number of actions in the time window.", 1, 10_000), true));
 
     public static ActionBudget? ReadBudget(RawReader read) =>
         read.Map("action_budget") is { } budget && budget.Duration("per") is { } per && budget.Int("max") is { } max
@@ -221,13 +227,13 @@ internal static class StepParts
             });
     }
 
-    private static readonly Shape HostSelector = new TextShape("Names or labels, such as web-1 or role=web, site=fra.", 4096);
+    private static readonly Shape HostSelector = new TextShape("Host names or labels, such as web-1 or role=web, site=fra.", 4096);
 
-    public static readonly Shape Hosts = new EitherShape("Hosts of the inventory: names or labels, or a list of names.",
+    public static readonly Shape Hosts = new EitherShape("Inventory hosts, specified as a selector (names or labels) or a list of names.",
         new ListShape("Names.", HostSelector, 1, 1000, Unique: true), HostSelector);
 
     public static readonly Shape Inventory = new EitherShape(
-        "For connector: ansible: further hosts of which its playbooks know names, addresses and labels, such as role=db.",
+        "For connector: ansible, additional hosts whose names, addresses and labels are visible to the playbooks, such as role=db.",
         new ListShape("Names.", HostSelector, 1, 1000, Unique: true), HostSelector);
 
     /// <summary>
@@ -241,10 +247,11 @@ internal static class StepParts
     public static string ConnectorFor(ImmutableArray<string> hosts) =>
         hosts.IsEmpty ? StepConnectorTable.Default : StepConnectorTable.DefaultWithHosts;
 
-    public static readonly Shape Rollout = new MapShape("How it goes from host to host.",
-        new FieldShape("at_once", new ShareShape("Most hosts at the same time; 1 when absent.")),
-        new FieldShape("stop_after", new ShareShape("Failed hosts after which no further one is begun; 1 when absent.")),
-        new FieldShape("canary", new IntegerShape("Hosts that go first and must succeed; none when absent.", 0, 1000)));
+    public static readonly Shape Rollout = new MapShape("How the step is rolled out across its hosts.",
+        new FieldShape("at_once", new ShareShape("The maximum number of hosts to run on in parallel. Default: 1.")),
+        new FieldShape("stop_after", new ShareShape("The number of failed hosts after which no more hosts are started. Default: 1.")),
+        new FieldShape("canary", new IntegerShape(
+            "The number of hosts that run first and must succeed before the others start. Default: none.", 0, 1000)));
 
     public static RolloutRule? ReadRollout(RawReader read) => read.Map("rollout") is not { } rollout ? null : new(
         ReadShare(rollout, "at_once") ?? RolloutRule.Careful.AtOnce,
@@ -267,27 +274,28 @@ internal static class StepParts
     /// <summary>Fields of an output that a person gives, and no command has.</summary>
     public static readonly FieldShape[] OfAnswers =
     [
-        new("type", new ChoiceShape("Of an answer: its type; string when absent.", "string", "integer", "number", "boolean")),
-        new("required", new BooleanShape("Of an answer: whether it must be given.")),
-        new("default", new WordShape("Of an answer: the value when none is given.", 4096)),
-        new("enum", new ListShape("Of an answer: the allowed values.", new WordShape("A value.", 4096), 1, 100)),
-        new("max_length", new IntegerShape("Of an answer: its longest value.", 1, 4096)),
-        new("description", new TextShape("Of an answer: for people.", 2000, Multiline: true)),
+        new("type", new ChoiceShape("Manual steps only. The value type. Default: string.", "string", "integer", "number", "boolean")),
+        new("required", new BooleanShape("Manual steps only. Whether the value is required.")),
+        new("default", new WordShape("Manual steps only. The default value.", 4096)),
+        new("enum", new ListShape("Manual steps only. The allowed values.", new WordShape("A value.", 4096), 1, 100)),
+        new("max_length", new IntegerShape("Manual steps only. The maximum length of the value.", 1, 4096)),
+        new("description", new TextShape("Manual steps only. A description shown to the person who answers.", 2000, Multiline: true)),
     ];
 
     /// <summary>Fields of an output that a command has, and no answer.</summary>
     public static readonly FieldShape[] OfCommands =
     [
-        new("file", new TextShape("A file in the step's folder, read in place of standard output.", 128,
-            "^[A-Za-z0-9_][A-Za-z0-9._-]*$", "a file name without folders")),
-        new("json", new TextShape("JSON pointer to one place, such as /items/0/name.", 1024, "^(/|$)", "a JSON pointer, which begins with /")),
+        new("file", new TextShape("A file in the step's working directory to read instead of standard output.", 128,
+            "^[A-Za-z0-9_][A-Za-z0-9._-]*$", "a file name without a directory")),
+        new("json", new TextShape("A JSON pointer to the value, such as /items/0/name.", 1024, "^(/|$)", "a JSON pointer that starts with /")),
     ];
 
-    public static readonly Shape Output = new MapShape("One value: all of standard output, or less; or what a person says.",
+    public static readonly Shape Output = new MapShape("A value taken from the step's standard output, or entered in a manual step.",
     [
-        new FieldShape("name", Name("Name used in {{steps.ID.NAME}}."), true),
+        new FieldShape("name", Name("The name to use in {{steps.ID.NAME}}."), true),
         .. OfCommands,
-        new FieldShape("pattern", new TextShape("What fits this expression; its first group, if it has one. Of an answer: what it must match.", 1024)),
+        new FieldShape("pattern", new TextShape(
+            "A regular expression that extracts the value (the first group, if there is one). In a manual step, the value must match it.", 1024)),
         .. OfAnswers.Select(f => f with { Since = FormatLevel.Third }),
     ]);
 

@@ -23,11 +23,12 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
     public const string Capability = "previews";
 
     internal static readonly Shape Shape = new MapShape(
-        "What shows beforehand what the step would do, such as a dry run. People decide with its result in sight; right before the step it runs again, and another result stops the step.",
+        "A command that shows what the step would change, such as a dry run. Approvers see its result. It runs again just before the step, and the "
+            + "step does not run if the result has changed.",
         new FieldShape("command", StepParts.Command, true),
-        new FieldShape("shell", new BooleanShape("Whether command is a script.")),
-        new FieldShape("ignore", new ListShape("Lines of the result that do not count, such as those with times: an expression each.",
-            new TextShape("An expression.", 1024), 1, 16)));
+        new FieldShape("shell", new BooleanShape("Whether the command is a script.")),
+        new FieldShape("ignore", new ListShape("Regular expressions for lines to ignore when comparing results, such as lines with timestamps.",
+            new TextShape("A regular expression.", 1024), 1, 16)));
 
     /// <summary>In a plan: the output of the step that ran it first.</summary>
     internal string? Found { get; init; }
@@ -49,7 +50,7 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
 
     /// <summary>Lists the preview command of a planned step and its ignore patterns.</summary>
     internal static ImmutableArray<string> Describe(PlannedStep step, Func<StepCommand, string> format) =>
-        step.Preview is { } preview ? [format(preview.Command), .. preview.Ignore.Select(i => "without lines like " + i)] : [];
+        step.Preview is { } preview ? [format(preview.Command), .. preview.Ignore.Select(i => "ignoring lines that match " + i)] : [];
 
     /// <summary>Formats a preview command for the step digest. Stored plans and older workers depend on this exact text.</summary>
     internal static string FormatForDigest(StepCommand command) => command.Shell

@@ -37,10 +37,10 @@ public sealed record StepWave(string Key, string Name, ImmutableArray<string> Ho
     /// <summary>What the names of a host's values begin with.</summary>
     internal const string HostPrefix = "host.";
 
-    private static readonly Shape Text = new TextShape("For the steps of one group.", StoredShapes.MaxName);
+    private static readonly Shape Text = new TextShape("Applies to the steps of a rolling update.", StoredShapes.MaxName);
 
     /// <summary>It in the normal form.</summary>
-    internal static readonly Shape Stored = new MapShape("The group of the step.",
+    internal static readonly Shape Stored = new MapShape("The rolling update that the step belongs to.",
         new FieldShape("key", Text, true), new FieldShape("name", Text, true), new FieldShape("hosts", StepParts.Hosts, true),
         new FieldShape("rollout", StepParts.Rollout));
 

@@ -17,7 +17,7 @@ public static class ZoneTime
         var word = name.Replace(' ', '_');
         var near = known.Find(id => ("/" + id).EndsWith("/" + word, StringComparison.OrdinalIgnoreCase))
             ?? Misspelt(word, known);
-        problem = "is no IANA time zone" + (near is null ? ", such as Europe/Berlin or UTC" : $". Did you mean {near}?");
+        problem = "is not a valid IANA time zone" + (near is null ? ", such as Europe/Berlin or UTC" : $". Did you mean {near}?");
         return null;
     }
 

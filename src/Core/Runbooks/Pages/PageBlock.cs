@@ -56,7 +56,7 @@ internal sealed partial record PageBlock(Mark Mark, string Script, IReadOnlyList
             else if (option.Groups["value"].Success && Names.Contains(name))
                 Take(lines[at][(lines[at].IndexOf(name, StringComparison.Ordinal))..], place, fields, problems);
             else if (NearMiss.Find(name, [.. Names, Rollback]) is { } near)
-                problems.Add(place, "steps", $"{name} is no field of a step. Did you mean {near}?");
+                problems.Add(place, "steps", $"{name} is not a step field. Did you mean {near}?");
             else
                 break;
         }
@@ -91,7 +91,7 @@ internal sealed partial record PageBlock(Mark Mark, string Script, IReadOnlyList
         if (YamlTree.Read(yaml, own) is RawMap map)
             fields.AddRange(((RawMap)Raw.Moved(map, place)).Fields);
         else
-            problems.Add(place, "steps", own.Any ? own.ToList()[0].Message : "This is not `name: value`.");
+            problems.Add(place, "steps", own.Any ? own.ToList()[0].Message : "Expected `name: value`.");
     }
 
     [GeneratedRegex(@"^#\s*(?<name>[a-z_]+)\s*(:\s+(?<value>\S.*))?$", RegexOptions.ExplicitCapture, 1000)]

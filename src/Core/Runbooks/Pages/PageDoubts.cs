@@ -46,13 +46,14 @@ internal sealed partial class PageDoubts
     {
         var words = before.Replace("*", "", StringComparison.Ordinal).Replace("_", "", StringComparison.Ordinal);
         if (Forbidden().Match(words) is { Success: true } never)
-            return $"the page says \"{never.Value}\" of it; take the mark off its block if nobody is to run it, or say it in other words";
+            return $"the text says \"{never.Value}\" about this block; remove the block's language tag if it must not run, or reword the text";
         if (_headings.Find(h => Aside().IsMatch(h.Name)) is { Name: { } aside })
-            return $"it stands under \"{aside}\"; take the mark off its block if it is no step";
+            return $"this block is under \"{aside}\"; remove its language tag if it is not a step";
         if (_headings.Find(h => _alternatives.Contains(h.Name)) is { Name: { } one })
-            return $"\"{one}\" and the headings beside it would all run; put a heading with a question mark above them, and people are asked";
+            return $"\"{one}\" and its sibling sections would all run; to let the operator choose one, add a parent heading that ends with a "
+                + "question mark";
         if (_entered is { } entered && !hasPlace && !(hasAccount && Account().IsMatch(entered)))
-            return $"where? The page goes somewhere else with `{entered}`; write `# hosts:` or `# become:` at the top of this block";
+            return $"the target is unclear because an earlier block runs `{entered}`; add `# hosts:` or `# become:` at the top of this block";
         return null;
     }
 

@@ -13,7 +13,7 @@ internal sealed partial class PageSteps(string text, RawMap runbook, ProblemList
 {
     private const int MaxName = 200;
     private const string NoWayBack =
-        "write what undoes the block before this one, or delete this block and write # irreversible: true at the top of that one";
+        "add the rollback command for the previous block, or delete this block and add # irreversible: true at the top of the previous block";
 
     /// <summary>Headings that are open: their level, and the answer under which everything below stands.</summary>
     private readonly Stack<(int Level, string? When)> _open = new();
@@ -215,7 +215,7 @@ internal sealed partial class PageSteps(string text, RawMap runbook, ProblemList
         var typed = _folder.From(block.Script, hosts, When);
         _folder.Follow(block.Script, hosts, When);
         if (_folder.IsTooFar(hosts))
-            problems.Add(block.Mark, "steps", "The `cd` of the page lead further than a path may be long. Begin this block with `cd /...`.");
+            problems.Add(block.Mark, "steps", "The preceding `cd` commands produce a path that is too long. Start this block with `cd /...`.");
         if (_values.Missing([typed], When) is { Count: > 0 } missing)
             Steps.Add(_values.Ask(block.Mark, missing, When));
         var id = string.Create(CultureInfo.InvariantCulture, $"block{++_number}");
@@ -248,7 +248,7 @@ internal sealed partial class PageSteps(string text, RawMap runbook, ProblemList
         Check(block);
         if (Steps.Count == 0 || Steps[^1]["command"] is null || Steps[^1]["rollback"] is not null)
         {
-            problems.Add(block.Mark, "steps", "This undoes the block before it, and there is none.");
+            problems.Add(block.Mark, "steps", "This block is marked as a rollback, but there is no previous block to roll back.");
             return;
         }
 
@@ -269,7 +269,8 @@ internal sealed partial class PageSteps(string text, RawMap runbook, ProblemList
     private void Check(PageBlock block)
     {
         if (_values.Unset(block.Script) is { } unset)
-            problems.Add(block.Mark, "steps", $"${unset} is set nowhere before this block. Set it in an earlier one, or write <{unset.ToLowerInvariant()}> to be asked for it.");
+            problems.Add(block.Mark, "steps",
+                $"${unset} is not set before this block. Set it in an earlier block, or write <{unset.ToLowerInvariant()}> to prompt for it.");
     }
 
     private static string HostsOf(PageBlock block) => string.Join(' ', block.Hosts);

@@ -78,7 +78,7 @@ internal static class PageTree
             var parsed = Markdown.Parse(body, Pipeline);
             if (HasTooManyParts(parsed))
             {
-                problems.Add(own.Mark, "steps", $"The page has more than {MostParts} headings, blocks of code and numbered lists.");
+                problems.Add(own.Mark, "steps", $"The Markdown runbook has more than {MostParts} headings, code blocks and numbered lists.");
                 return null;
             }
 
@@ -88,7 +88,7 @@ internal static class PageTree
         }
         catch (ArgumentException)
         {
-            problems.Add(Mark.Start, "", "The page is nested too deeply.");
+            problems.Add(Mark.Start, "", "The Markdown runbook is nested too deeply.");
             return null;
         }
     }
@@ -96,9 +96,11 @@ internal static class PageTree
     private static RawMap? Runbook(RawMap own, RawMap site, PageSteps page, ProblemList problems)
     {
         foreach (var field in own.Fields.Where(f => f.Name is "steps" or "prechecks" or "postchecks" or "runbook_id"))
-            problems.Add(field.Mark, field.Name, field.Name == "runbook_id" ? "In a page this is `id`." : "In a page the steps are its headings and lists.");
+            problems.Add(field.Mark, field.Name, field.Name == "runbook_id" ? "In a Markdown runbook, use `id` instead."
+                : "In a Markdown runbook, steps are defined "
+                + "by headings and lists.");
         if (page.Steps.Count == 0)
-            problems.Add(own.Mark, "steps", "The page has no step: a block marked sh, or a numbered list.");
+            problems.Add(own.Mark, "steps", "The Markdown runbook has no steps. Add a code block marked sh, or a numbered list.");
         if (problems.Any)
             return null;
         var fields = own.Fields.Where(f => f.Name != "inputs").Select(f => f.Name == "id" ? f with { Name = "runbook_id" } : f).ToList();
@@ -121,7 +123,7 @@ internal static class PageTree
 
     private static RawNode? NoRunbook(ProblemList problems)
     {
-        problems.Add(Mark.Start, "", "The page is no runbook: its front matter needs `runbook:` with an `id`, such as rb-disk-full.");
+        problems.Add(Mark.Start, "", "This Markdown file is not a runbook. Add `runbook:` with an `id`, such as rb-disk-full, to its front matter.");
         return null;
     }
 }

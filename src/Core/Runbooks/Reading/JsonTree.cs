@@ -44,7 +44,7 @@ internal ref struct JsonTree
         }
         catch (InvalidOperationException)
         {
-            problems.Add(Mark.Start, "", "Not valid JSON: a text holds an unpaired surrogate.");
+            problems.Add(Mark.Start, "", "Not valid JSON: a string contains an unpaired surrogate.");
         }
 
         return null;
@@ -54,7 +54,7 @@ internal ref struct JsonTree
     {
         var mark = _lines.At(_reader.TokenStartIndex);
         if (++_nodes > TreeLimits.Nodes)
-            throw new TreeException(mark, $"More than {TreeLimits.Nodes} values.");
+            throw new TreeException(mark, $"The document has more than {TreeLimits.Nodes} values.");
         return _reader.TokenType switch
         {
             JsonTokenType.StartObject => ReadMap(mark),
@@ -90,7 +90,7 @@ internal ref struct JsonTree
             _reader.Read();
             var value = ReadValue();
             if (!seen.Add(name))
-                _problems.Add(at, name, $"The field {name} is given twice.");
+                _problems.Add(at, name, $"Duplicate field {name}.");
             else
                 fields.Add(new RawField(at, name, value));
         }

@@ -6,7 +6,8 @@ namespace Cavra.Actors.Runbooks.Reading;
 /// <summary>Says where a document is broken and what to write instead; the scanner's own words assume that one knows YAML's grammar.</summary>
 internal static class YamlProblem
 {
-    public const string NonBreakingSpace = "Here stands a non-breaking space, as documents and web pages have them. Write an ordinary space.";
+    public const string NonBreakingSpace =
+        "The line contains a non-breaking space, often copied from a document or web page. Replace it with a regular space.";
 
     private static readonly SearchValues<char> Typographic = SearchValues.Create("\u2018\u2019\u201A\u201C\u201D\u201E\u00AB\u00BB");
 
@@ -22,7 +23,7 @@ internal static class YamlProblem
         {
             var indented = lines[i - 1];
             if (indented.AsSpan(0, indented.Length - indented.AsSpan().TrimStart().Length).IndexOf('\t') is var tab and >= 0)
-                return (new Mark(i, tab + 1), "The line is indented with a tab. YAML takes only spaces: write two spaces for each level.");
+                return (new Mark(i, tab + 1), "The line is indented with a tab, which YAML does not allow. Use two spaces for each level.");
         }
 
         // A colon with such a space behind it starts no field, so the error shows only lines later.
@@ -40,7 +41,7 @@ internal static class YamlProblem
     /// <summary>What is wrong with an unquoted word of a list, or null: quotes of a text processor are letters to YAML.</summary>
     public static string? OfWord(string word) =>
         word.Length > 1 && Typographic.Contains(word[0]) && Typographic.Contains(word[^1])
-            ? $"{word[0]} and {word[^1]} are typographic quotes and would be part of the text. Write \"{word[1..^1]}\"." : null;
+            ? $"{word[0]} and {word[^1]} are typographic quotes and would become part of the value. Use \"{word[1..^1]}\"." : null;
 
     public static Mark At(YamlDotNet.Core.Mark mark) => new((int)Math.Max(1, mark.Line), (int)Math.Max(1, mark.Column));
 
@@ -48,17 +49,17 @@ internal static class YamlProblem
     {
         var message = error.Message;
         if (message.Contains("invalid mapping", StringComparison.Ordinal))
-            return $"A colon followed by a space starts a new field. To keep it in the text, write it in quotes: {Quoted(line)}.";
+            return $"A colon followed by a space starts a new field. To include it in the value, add quotes: {Quoted(line)}.";
         if (line.StartsWith("```", StringComparison.Ordinal))
-            return "This line belongs to a document that the text was copied from. Take the lines with ``` out.";
+            return "This line is a Markdown code fence. Remove the lines that contain ```.";
         if (message.Contains("cannot start any token", StringComparison.Ordinal))
-            return $"A text cannot start with {next}. Put it in quotes: {Quoted(line)}.";
+            return $"An unquoted value cannot start with {next}. Put it in quotes: {Quoted(line)}.";
         if (message.Contains("quoted scalar", StringComparison.Ordinal))
-            return "A quote that opens here is not closed, or a line of the text is indented less than its field.";
+            return "The quote that opens here is not closed, or a line of the value is indented less than its field.";
         if (message.Contains("did not find expected", StringComparison.Ordinal))
-            return "This does not belong to the lines above: fields of one level start in the same column; nothing stands behind a closing quote.";
+            return "Unexpected content. Check that fields at the same level have the same indentation and that no text follows a closing quote.";
         if (error is not YamlException)
-            return "A [, { or quote before this place is not closed, or an escape behind a backslash is none.";
+            return "An earlier [, { or quote is not closed, or a backslash escape is invalid.";
         return $"Not valid YAML: {FirstLine(message)}";
     }
 

@@ -66,7 +66,7 @@ internal sealed class YamlTree
     {
         var mark = At(_parser.Current!.Start);
         if (depth > TreeLimits.Depth)
-            throw new TreeException(mark, $"Nested deeper than {TreeLimits.Depth} levels.");
+            throw new TreeException(mark, $"The document is nested deeper than {TreeLimits.Depth} levels.");
         if (_parser.TryConsume<AnchorAlias>(out var alias))
             return Resolve(alias, mark);
         if (_parser.Current is NodeEvent { Tag.IsEmpty: false } tagged && !IsNonSpecific(tagged.Tag))
@@ -88,7 +88,7 @@ internal sealed class YamlTree
     private RawNode Resolve(AnchorAlias alias, Mark mark)
     {
         if (!_anchors.TryGetValue(alias.Value.Value, out var target))
-            throw new TreeException(mark, $"The alias *{alias.Value.Value} names no anchor before it.");
+            throw new TreeException(mark, $"The alias *{alias.Value.Value} does not refer to an earlier anchor.");
         Count(target.Weight, mark);
         return target;
     }
@@ -97,7 +97,7 @@ internal sealed class YamlTree
     {
         _nodes += nodes;
         if (_nodes > TreeLimits.Nodes)
-            throw new TreeException(mark, $"More than {TreeLimits.Nodes} values, aliases counted as copies.");
+            throw new TreeException(mark, $"The document has more than {TreeLimits.Nodes} values after aliases are expanded.");
     }
 
     private RawList ReadList(Mark mark, int depth)
@@ -128,7 +128,7 @@ internal sealed class YamlTree
                 throw new TreeException(at, "A key must be plain text.");
             var value = ReadNode(depth + 1);
             if (!seen.Add(key.Text))
-                _problems.Add(at, key.Text, $"The field {key.Text} is given twice.");
+                _problems.Add(at, key.Text, $"Duplicate field {key.Text}.");
             else
                 fields.Add(new RawField(at, key.Text, value));
         }

@@ -37,11 +37,11 @@ internal sealed class HostPlanner(IReadOnlyDictionary<string, InventoryHost> inv
         var longest = written.Rollback is { } undo && undo.Timeout > written.Timeout ? undo.Timeout : written.Timeout;
         var open = connector.TakesAllHosts ? hosts.SelectMany(h => h.Way).FirstOrDefault(h => h.Certificate) : null;
         if (open is not null && longest > AnsibleConnector.MostByCertificate)
-            problem ??= $"{open.Name} takes certificates, and those for a playbook are good until the step ends: give the step a timeout of at most "
-                + $"{DurationText.Format(AnsibleConnector.MostByCertificate)}, or {open.Name} a stored key.";
+            problem ??= $"{open.Name} uses SSH certificates, and a playbook's certificate is valid for the whole step. Set the step's timeout to at "
+                + $"most {DurationText.Format(AnsibleConnector.MostByCertificate)}, or use a stored key for {open.Name}.";
         if (problem is null && hosts.Count > 0)
             return hosts.DrainToImmutable();
-        Problems[step] = problem ?? "It names no host.";
+        Problems[step] = problem ?? "No hosts are selected.";
         return default;
     }
 
@@ -62,7 +62,8 @@ internal sealed class HostPlanner(IReadOnlyDictionary<string, InventoryHost> inv
         _known += known.Length;
         // Steps of a group stand in the plan once for each of its rounds.
         var problem = selection.Problem
-            ?? (_known > MostKnown ? $"the steps of the plan would know of more than {MostKnown} hosts: name fewer, or raise at_once." : null);
+            ?? (_known > MostKnown ? $"the plan's steps would reference more than {MostKnown} hosts. Select fewer hosts, or increase at_once."
+                : null);
         if (problem is not null)
             Problems.TryAdd(step, "inventory: " + problem);
         return known.IsEmpty ? default : known;
@@ -79,9 +80,9 @@ internal sealed class HostPlanner(IReadOnlyDictionary<string, InventoryHost> inv
     {
         var jump = host.JumpHost is { } name ? Freeze(inventory[name], ref problem) : null;
         if (host is { KeyCredential: null, Certificate: false })
-            problem ??= $"{host.Name} has no key: name the credential that holds it with cavra host add {host.Name} --key CREDENTIAL.";
+            problem ??= $"{host.Name} has no SSH key. Assign a key credential with cavra host add {host.Name} --key CREDENTIAL.";
         if (host.HostKeys.IsDefaultOrEmpty)
-            problem ??= $"The host key of {host.Name} is not known: store it with cavra host scan {host.Name}, or --host-key.";
+            problem ??= $"The host key of {host.Name} is unknown. Save it with cavra host scan {host.Name}, or pass --host-key.";
         return problem is not null ? null : new PlannedHost
         {
             Name = host.Name,

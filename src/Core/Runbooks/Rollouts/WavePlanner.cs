@@ -34,13 +34,14 @@ internal sealed class WavePlanner(
     {
         var selection = HostSelector.Select(string.Join(", ", InputSubstitution.Fill(wave.Hosts, inputs)), inventory, environment);
         var hosts = selection.Hosts;
-        var problem = selection.Problem ?? (hosts.IsEmpty ? $"{wave.Name} names no host." : null);
+        var problem = selection.Problem ?? (hosts.IsEmpty ? $"{wave.Name} selects no hosts." : null);
         var waves = problem is null ? Waves(wave.Rollout, hosts) : [];
         // Each preview is one more, before the first host.
         var count = waves.Sum(w => steps.Sum(s => IsForEachHost(s) ? w.Length : 1))
             + steps.Where(s => s.Preview is not null).Sum(s => IsForEachHost(s) ? hosts.Length : 1);
         problem ??= _steps + count <= SessionPlan.MostSteps ? MissingValue(steps, hosts)
-            : $"{wave.Name} would be {count} steps on {hosts.Length} hosts, and a plan has at most {SessionPlan.MostSteps}: raise at_once.";
+            : $"{wave.Name} would expand to {count} steps on {hosts.Length} hosts, but a plan can have at most {SessionPlan.MostSteps}. Increase "
+                + "at_once.";
         _steps += count;
         if (problem is null)
             return waves.SelectMany((w, i) => new Wave(steps, w, i + 1, Limited(wave, i, hosts.Length)).Steps());
@@ -76,9 +77,9 @@ internal sealed class WavePlanner(
             foreach (var host in hosts)
             {
                 if (Value(host, name) is not { Length: > 0 } value)
-                    return $"{host.Name} has no label {name[StepWave.HostPrefix.Length..]}, which {{{{{name}}}}} needs.";
+                    return $"{host.Name} has no label {name[StepWave.HostPrefix.Length..]}, which {{{{{name}}}}} requires.";
                 if (!value.All(c => char.IsAsciiLetterOrDigit(c) || "_@%+:,./-=".Contains(c, StringComparison.Ordinal)))
-                    return $"{{{{{name}}}}} of {host.Name} holds blanks or signs that mean something in commands.";
+                    return $"{{{{{name}}}}} of {host.Name} contains spaces or shell special characters.";
             }
         }
 

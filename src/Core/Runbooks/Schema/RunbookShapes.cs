@@ -16,14 +16,14 @@ internal static class RunbookShapes
     private const int MaxInputs = 64;
 
     private const string RunbookId = "^rb-[A-Za-z0-9][A-Za-z0-9._-]*$";
-    private const string RunbookIdWords = "rb- and letters, digits, dot, dash, underscore";
+    private const string RunbookIdWords = "rb- followed by letters, digits, dots, dashes or underscores";
     private const string EnvironmentName = "dev, staging or prod";
 
     private static readonly Shape InputValue = new WordShape("A value.", 32 * 1024);
 
     /// <summary>A value that somebody gives to an input.</summary>
     public static readonly Shape GivenValue = new EitherShape(
-        "A value; of a list, its items.",
+        "A single value, or a list of items for a list input.",
         new ListShape("Items.", InputValue, 0, ListInputs.MostItems),
         InputValue
     );
@@ -37,17 +37,18 @@ internal static class RunbookShapes
         EnvironmentValue.Field,
         new TableShape(
             "Values that differ between environments, used as {{values.NAME}}.",
-            new EitherShape("One value for all environments, or one for each.", new MapShape("By environment.", ByEnvironment), GivenValue),
+            new EitherShape("One value for all environments, or one value per environment.", new MapShape(
+                "The value for each environment.", ByEnvironment), GivenValue),
             MaxInputs,
-            StepParts.Name("Name used in {{values.NAME}}.")
+            StepParts.Name("The name to use in {{values.NAME}}.")
         )
     );
 
     private static readonly FieldShape OpenPoints = new(
         OpenPoint.Field,
         new ListShape(
-            "What an import left to a person because it decides what runs. The runbook can be stored when each point is settled and deleted.",
-            new TextShape("What is open, and how to settle it.", OpenPoint.MaxLength),
+            "Items that an import could not convert and that affect what runs. Resolve and delete each item before you save the runbook.",
+            new TextShape("The unresolved item and how to resolve it.", OpenPoint.MaxLength),
             0,
             OpenPoint.Most
         )
@@ -60,30 +61,30 @@ internal static class RunbookShapes
     };
 
     private static readonly Shape Outputs = new TableShape(
-        "What a runbook that uses this one gets back: a name, and the template of the step's output that it is.",
+        "The outputs returned to a runbook that includes this one. Each entry maps a name to a step output template.",
         new TextShape(
-            "An output of a step, as {{steps.ID.NAME}}.",
+            "A step output, as {{steps.ID.NAME}}.",
             StoredShapes.MaxName,
             @"^\{\{ *steps\.[A-Za-z0-9_]+\.[A-Za-z0-9_]+ *\}\}$",
             "the output of one step, as {{steps.ID.NAME}}"
         ),
         32,
-        StepParts.Name("The name, used in {{steps.ID.NAME}} with the id of the step that uses the runbook.")
+        StepParts.Name("The name to use in {{steps.ID.NAME}}, where ID is the step that includes this runbook.")
     );
 
     private static readonly FieldShape[] OwnFields = [.. StepFields.All.Where(f => !f.IsStoredOnly).Select(f => f.Schema), OpenPoints];
 
     /// <summary>One step.</summary>
-    public static readonly MapShape Step = new("One step: a command, the steps of another runbook, or steps for one host after the other.",
+    public static readonly MapShape Step = new("A step: a command, an included runbook, or a rolling update.",
     [
         .. OwnFields,
-        new FieldShape("use", new TextShape("In place of a command: the runbook whose steps belong here.", 128, RunbookId, RunbookIdWords)),
-        new FieldShape("with", new TableShape("The inputs of the used runbook.", GivenValue, MaxInputs)),
+        new FieldShape("use", new TextShape("The runbook whose steps are included here. Use instead of command.", 128, RunbookId, RunbookIdWords)),
+        new FieldShape("with", new TableShape("The inputs to pass to the included runbook.", GivenValue, MaxInputs)),
         new FieldShape(
             StepWave.Field,
             new ListShape(
-                "In place of a command: steps that are done for as many hosts as may go at once, then for the next ones.",
-                new MapShape("One of them.", [.. OwnFields.Where(f => f.Name is not ("ask" or "answers" or "by"))]),
+                "The steps of a rolling update. They run for one wave of hosts at a time. Use instead of command.",
+                new MapShape("A step of the rolling update.", [.. OwnFields.Where(f => f.Name is not ("ask" or "answers" or "by"))]),
                 1,
                 MaxSteps
             )
@@ -93,61 +94,67 @@ internal static class RunbookShapes
         Substitutes =
         [
             new("ask", "command", Own: ["answers", "by"],
-                Shared: ["name", "description", "id", "when", "outputs", "timeout", "on_failure", "rollback", OpenPoint.Field], "A person does the rest."),
-            new("use", "command", Own: ["with"], Shared: ["name", "id", "when", OpenPoint.Field], "The rest comes with what is used."),
-            new(StepWave.Field, "command", Own: [], Shared: ["name", "when", "hosts", "rollout", "lock", OpenPoint.Field], "The rest stands in its steps."),
+                Shared: ["name", "description", "id", "when", "outputs", "timeout", "on_failure", "rollback", OpenPoint.Field],
+                    "A manual step does not run a command."),
+            new("use", "command", Own: ["with"], Shared: ["name", "id", "when", OpenPoint.Field],
+                "The other settings come from the included runbook."),
+            new(StepWave.Field, "command", Own: [], Shared: ["name", "when", "hosts", "rollout", "lock", OpenPoint.Field],
+                "Set other fields on the nested steps."),
         ],
     };
 
     /// <summary>One input.</summary>
     public static readonly MapShape Input = new(
-        "One input.",
-        new FieldShape("name", StepParts.Name("Name used in {{inputs.name}}."), true),
-        new FieldShape("type", new ChoiceShape("Type; string when absent.", "string", "integer", "number", "boolean", "hosts", "list", "file")),
-        new FieldShape("required", new BooleanShape("Whether it must be given.")),
+        "A runbook input.",
+        new FieldShape("name", StepParts.Name("The name to use in {{inputs.name}}."), true),
+        new FieldShape("type", new ChoiceShape(
+            "The input type. Default: string.", "string", "integer", "number", "boolean", "hosts", "list", "file")),
+        new FieldShape("required", new BooleanShape("Whether the input is required.")),
         new FieldShape(
             "default",
-            GivenValue with { Description = "Value when none is given; of a list, its items." }
+            GivenValue with { Description = "The default value, or the default items for a list input." }
         ),
-        new FieldShape("pattern", new TextShape("The whole value must match.", 1024)),
+        new FieldShape("pattern", new TextShape("A regular expression that the whole value must match.", 1024)),
         new FieldShape("enum", new ListShape("The allowed values.", InputValue, 1, 100)),
-        new FieldShape("max_length", new IntegerShape("Longest value.", 1, 32 * 1024)),
-        new FieldShape("description", new TextShape("For people.", 2000, Multiline: true)));
+        new FieldShape("max_length", new IntegerShape("The maximum length of the value.", 1, 32 * 1024)),
+        new FieldShape("description", new TextShape("A description shown to the operator.", 2000, Multiline: true)));
 
     /// <summary>The document.</summary>
     public static readonly MapShape Runbook = new("A Cavra runbook.",
     [
         new FieldShape(
             "runbook_id",
-            new TextShape("Stable id.", 128, RunbookId, RunbookIdWords),
+            new TextShape("A stable, unique ID.", 128, RunbookId, RunbookIdWords),
             true
         ),
-        new FieldShape("title", new TextShape("One line for people.", 200), true),
-        new FieldShape("description", new TextShape("Longer text for people.", 8000, Multiline: true)),
+        new FieldShape("title", new TextShape("A one-line title.", 200), true),
+        new FieldShape("description", new TextShape("A longer description of the runbook.", 8000, Multiline: true)),
         OpenPoints,
-        new FieldShape("owner", new TextShape("The group that answers for it.", 128)),
+        new FieldShape("owner", new TextShape("The group that owns the runbook.", 128)),
         new FieldShape(
             "match",
             new MapShape(
-                "Which tickets it is derived from.",
-                new FieldShape("ticket_prefix", new TextShape("Start of the ticket id.", 64)),
+                "The tickets that this runbook matches.",
+                new FieldShape("ticket_prefix", new TextShape("The prefix of the ticket ID.", 64)),
                 new FieldShape("service", new TextShape("The ticket's service.", 128))
             )
         ),
         new FieldShape(
             "environments",
-            new ListShape("Where it may run; all when absent.", new ChoiceShape(EnvironmentName, "dev", "staging", "prod"), 1, 3, Unique: true)
+            new ListShape("The environments that the runbook can run in. Default: all.",
+                new ChoiceShape(EnvironmentName, "dev", "staging", "prod"), 1, 3, Unique: true)
         ),
-        new FieldShape("inputs", new ListShape("What the operator gives at the start.", Input, 0, MaxInputs)),
+        new FieldShape("inputs", new ListShape("The inputs that the operator provides when starting a run.", Input, 0, MaxInputs)),
         Values,
-        new FieldShape("worker_requirements", new MapShape("What a worker must offer.",
-            new FieldShape("capabilities", new ListShape("All of these.", new TextShape("A capability.", 64), 0, 32, Unique: true)),
-            new FieldShape("network_segment", new TextShape("any, or a segment.", 128)),
-            new FieldShape("max_latency_ms", new IntegerShape("Ceiling in milliseconds.", 1, 600_000)))),
+        new FieldShape("worker_requirements", new MapShape("The requirements that a worker must meet.",
+            new FieldShape("capabilities", new ListShape(
+                "The capabilities that the worker must have.", new TextShape("A capability.", 64), 0, 32, Unique: true)),
+            new FieldShape("network_segment", new TextShape("The worker's network segment, or any.", 128)),
+            new FieldShape("max_latency_ms", new IntegerShape("The maximum latency in milliseconds.", 1, 600_000)))),
         .. StepFields.All.Where(f => f.IsShared).Select(f => f.Schema),
-        new FieldShape("prechecks", new ListShape("Checks before.", Step, 0, MaxSteps)),
-        new FieldShape("steps", new ListShape("The work.", Step, 1, MaxSteps), true),
-        new FieldShape("postchecks", new ListShape("Checks after.", Step, 0, MaxSteps)),
+        new FieldShape("prechecks", new ListShape("Checks that run before the main steps.", Step, 0, MaxSteps)),
+        new FieldShape("steps", new ListShape("The main steps.", Step, 1, MaxSteps), true),
+        new FieldShape("postchecks", new ListShape("Checks that run after the main steps.", Step, 0, MaxSteps)),
         new FieldShape("outputs", Outputs),
     ]);
 }

@@ -74,9 +74,9 @@ internal sealed class ShapeChecker(ProblemList problems)
     {
         if (Array.Find(shape.Substitutes, other => map[other.Name] is not null) is { } other)
             return other.MayHave(name) ? null
-                : $"Beside {other.Name} there is no {name}: only {string.Join(", ", other.Shared.Concat(other.Own))}. {other.Rest}";
+                : $"{name} cannot be used with {other.Name}. Allowed fields: {string.Join(", ", other.Shared.Concat(other.Own))}. {other.Rest}";
         return Array.Find(shape.Substitutes, absent => absent.Own.Contains(name)) is { } missing
-            ? $"The field {name} belongs to {missing.Name}, which is not here."
+            ? $"The field {name} requires {missing.Name}."
             : null;
     }
 
@@ -85,7 +85,7 @@ internal sealed class ShapeChecker(ProblemList problems)
         if (node is not RawMap map)
             problems.Add(node.Mark, path, $"Must be a mapping, not {node.Kind}.");
         else if (map.Fields.Count > shape.MaxEntries)
-            problems.Add(node.Mark, path, $"Must have at most {shape.MaxEntries} entries, has {map.Fields.Count}.");
+            problems.Add(node.Mark, path, $"Must have at most {shape.MaxEntries} entries, but has {map.Fields.Count}.");
         else
             foreach (var field in map.Fields)
             {
@@ -115,7 +115,7 @@ internal sealed class ShapeChecker(ProblemList problems)
             problems.Add(node.Mark, path, $"Must have at least {shape.MinItems} {(shape.MinItems == 1 ? "entry" : "entries")}.");
         if (list.Items.Count > shape.MaxItems)
         {
-            problems.Add(node.Mark, path, $"Must have at most {shape.MaxItems} entries, has {list.Items.Count}.");
+            problems.Add(node.Mark, path, $"Must have at most {shape.MaxItems} entries, but has {list.Items.Count}.");
             return;
         }
 
@@ -181,7 +181,7 @@ internal sealed class ShapeChecker(ProblemList problems)
         if (text.Length == 0 && !shape.AllowEmpty || !shape.AllowEmpty && string.IsNullOrWhiteSpace(text))
             return "Must not be empty.";
         if (text.Length > shape.MaxLength)
-            return $"Must be at most {shape.MaxLength} characters, has {text.Length}.";
+            return $"Must be at most {shape.MaxLength} characters, but has {text.Length}.";
         if (TextSafety.Problem(text, shape.Multiline) is { } unsafeText)
             return $"The text {unsafeText}.";
         if (
@@ -196,7 +196,7 @@ internal sealed class ShapeChecker(ProblemList problems)
     private static string? WordProblem(string text, WordShape shape)
     {
         if (text.Length > shape.MaxLength)
-            return $"Must be at most {shape.MaxLength} characters, has {text.Length}.";
+            return $"Must be at most {shape.MaxLength} characters, but has {text.Length}.";
         return TextSafety.Problem(text, multiline: true) is { } problem ? $"The text {problem}." : null;
     }
 
@@ -210,11 +210,11 @@ internal sealed class ShapeChecker(ProblemList problems)
 
     private static string? IntegerProblem(string text, IntegerShape shape) =>
         long.Parse(text, CultureInfo.InvariantCulture) is var value && value >= shape.Min && value <= shape.Max
-            ? null : $"Must be between {shape.Min} and {shape.Max}, is {Shown(text)}.";
+            ? null : $"Must be between {shape.Min} and {shape.Max}, but is {Shown(text)}.";
 
     private static string? NumberProblem(string text, NumberShape shape) =>
         double.Parse(text, CultureInfo.InvariantCulture) is var value && value >= shape.Min && value <= shape.Max
-            ? null : $"Must be between {shape.Min} and {shape.Max}, is {Shown(text)}.";
+            ? null : $"Must be between {shape.Min} and {shape.Max}, but is {Shown(text)}.";
 
     private static string? ShareProblem(string text) =>
         Share.TryParse(text, out _) ? null : $"{Shown(text)} is neither a number of hosts such as 2 nor a percentage from 1% to 100%.";
@@ -222,9 +222,9 @@ internal sealed class ShapeChecker(ProblemList problems)
     private static string? DurationProblem(string text, DurationShape shape)
     {
         if (!DurationText.TryParse(text, out var value))
-            return $"{Shown(text)} is not a duration: write 90s, 10m, 1h30m or 00:10:00.";
+            return $"{Shown(text)} is not a duration. Use a format such as 90s, 10m, 1h30m or 00:10:00.";
         return value >= shape.Min && value <= shape.Max
-            ? null : $"Must be between {DurationText.Format(shape.Min)} and {DurationText.Format(shape.Max)}, is {Shown(text)}.";
+            ? null : $"Must be between {DurationText.Format(shape.Min)} and {DurationText.Format(shape.Max)}, but is {Shown(text)}.";
     }
 
     private static string Wanted(Shape shape) => shape switch

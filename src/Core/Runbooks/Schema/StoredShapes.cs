@@ -15,11 +15,12 @@ internal static class StoredShapes
     private const int MaxArguments = 2000;
     private const int MaxUses = 1000;
 
-    private static readonly Shape Id = new TextShape("Stable id.", 128);
+    private static readonly Shape Id = new TextShape("A stable, unique ID.", 128);
 
-    private static readonly FieldShape Version = new("version", new IntegerShape("The version whose steps these are.", 1, int.MaxValue), true);
+    private static readonly FieldShape Version = new("version", new IntegerShape(
+        "The runbook version that the steps come from.", 1, int.MaxValue), true);
 
-    private static readonly MapShape Step = new("One step.",
+    private static readonly MapShape Step = new("A step.",
     [
         .. RunbookShapes.Step.Fields
             .Where(f => f.Name == OpenPoint.Field || Array.Exists(StepFields.All, own => own.Name == f.Name))
@@ -27,20 +28,20 @@ internal static class StoredShapes
         .. StepFields.All.Where(f => f.IsStoredOnly).Select(f => f.Schema),
     ]);
 
-    private static readonly MapShape Argument = new("An input of a used runbook with its value.",
+    private static readonly MapShape Argument = new("An input of an included runbook and its value.",
         [.. RunbookShapes.Input.Fields.Select(WithLongName), new FieldShape("value", RunbookShapes.GivenValue)]);
 
     private static readonly MapShape Value = new("A value that differs between environments.",
     [
-        new FieldShape("name", new TextShape("Its name as an input.", MaxName), true),
-        new FieldShape("type", new ChoiceShape("What its texts are.", "string", "integer", "boolean", "list"), true),
+        new FieldShape("name", new TextShape("The input name that refers to the value.", MaxName), true),
+        new FieldShape("type", new ChoiceShape("The value type.", "string", "integer", "boolean", "list"), true),
         .. RunbookShapes.ByEnvironment,
     ]);
 
-    private static readonly MapShape Use = new("A runbook whose steps these are.",
+    private static readonly MapShape Use = new("An included runbook.",
         new FieldShape("runbook_id", Id, true),
         Version,
-        new FieldShape("through", new ListShape("The runbooks by which it is used, the outermost first.", Id, 1, 10)));
+        new FieldShape("through", new ListShape("The chain of runbooks that include it, outermost first.", Id, 1, 10)));
 
     /// <summary>The document.</summary>
     public static readonly MapShape Runbook = new("A stored runbook.",
@@ -49,8 +50,8 @@ internal static class StoredShapes
             f.Shape is ListShape list && list.Item == RunbookShapes.Step ? f with { Shape = list with { Item = Step } } : f
         ),
         new FieldShape(EnvironmentValue.StoredField, new ListShape("Values by environment.", Value, 0, MaxArguments)) { Since = FormatLevel.Third },
-        new FieldShape("arguments", new ListShape("Inputs of used runbooks.", Argument, 0, MaxArguments)),
-        new FieldShape("uses", new ListShape("The runbooks whose steps these are.", Use, 0, MaxUses)),
+        new FieldShape("arguments", new ListShape("The inputs of included runbooks.", Argument, 0, MaxArguments)),
+        new FieldShape("uses", new ListShape("The included runbooks.", Use, 0, MaxUses)),
     ]);
 
     private static FieldShape WithLongName(FieldShape field) =>

@@ -10,16 +10,16 @@ internal static class TextSafety
         {
             var c = text[i];
             if (c == '\0')
-                return "holds a NUL character";
+                return "contains a NUL character";
             if (char.IsSurrogate(c))
             {
                 if (!Rune.TryGetRuneAt(text, i, out _))
-                    return "holds an unpaired surrogate";
+                    return "contains an unpaired surrogate";
                 i++;
             }
             else if (!multiline && (char.IsControl(c) || IsBidi(c)))
             {
-                return $"holds the control character U+{(int)c:X4}";
+                return $"contains the control character U+{(int)c:X4}";
             }
         }
 

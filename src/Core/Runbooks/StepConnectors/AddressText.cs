@@ -15,13 +15,14 @@ internal static class AddressText
         var found = InputTemplate.Names(Hosts(step)).FirstOrDefault(StepTemplates.IsOfStep);
         return found is null
             ? null
-            : $"{InputTemplate.Written(found)} cannot stand for the host in an address: what a step reaches must be known before the run starts. Use an input.";
+            : $"{InputTemplate.Written(found)} cannot be used as the host in a URL, because a step's destinations must be known before the run "
+                + "starts. Use an input.";
     }
 
     /// <summary>Why an address, as written or with values in place, reaches another resource than it names; null when it does not.</summary>
     public static string? PathProblem(string address) => PathSegments.Dots(address) is not { } segment
         ? null
-        : $"The address {address} has the segment {segment}, which servers and proxies take for another folder. Write the path that is meant.";
+        : $"The URL {address} contains the segment {segment}, which servers and proxies resolve to a different path. Use the resolved path.";
 
     /// <summary>
     /// What is wrong with values in the path of an address; null when each stays in its segment. One that is empty would make the segment vanish.
@@ -38,8 +39,8 @@ internal static class AddressText
         {
             // The value that does it alone; several may only do it together.
             var culprit = names.Find(name => PathSegments.Dots(InputTemplate.Rewrite(written, n => n == name ? values[n] : "x")) is not null);
-            return $"{Named(culprit ?? names[^1])} makes {segment} of a segment of the address {written}, which servers and proxies take for another "
-                + "folder. Give a name without . and .. as a part.";
+            return $"{Named(culprit ?? names[^1])} produces the segment {segment} in the URL {written}, which servers and proxies resolve to a "
+                + "different path. Use a value without . or .. segments.";
         }
 
         var path = InputTemplate.Rewrite(written, n => values[n].Length > 0 ? "x" : Gone.ToString()).Split('?', '#')[0];
@@ -47,7 +48,7 @@ internal static class AddressText
         var empty = Array.FindIndex(segments, s => s.Length > 0 && s.All(c => c == Gone));
         return empty < 0 || (mayEnd && empty == segments.Length - 1)
             ? null
-            : $"{Named(names.First(n => values[n].Length == 0))} is empty, and so a segment of the address {written} would vanish. Give a value.";
+            : $"{Named(names.First(n => values[n].Length == 0))} is empty, which would remove a segment from the URL {written}. Provide a value.";
     }
 
     /// <summary>
@@ -58,7 +59,7 @@ internal static class AddressText
         foreach (var name in InputTemplate.Names([written]))
         {
             if (values[name].FirstOrDefault(c => c is '/' or '\\' or '?' or '#' or '&') is var sign and not default(char))
-                return $"{Named(name)} holds {sign}, which adds a part to the address {written}. Write it as {Uri.HexEscape(sign)}.";
+                return $"{Named(name)} contains {sign}, which changes the structure of the URL {written}. Encode it as {Uri.HexEscape(sign)}.";
         }
 
         return ValueProblem(written, values, mayEnd: true);

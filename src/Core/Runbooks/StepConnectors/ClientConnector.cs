@@ -61,18 +61,18 @@ public abstract class ClientConnector : StepConnector
             NotAsked => new(
                 StepOutcome.NotRun,
                 end.EndedBy == StepStop.Request ? StepReason.Cancelled : StepReason.Unreachable,
-                said ?? "the other side was not reached"),
+                said ?? "the remote service could not be reached"),
             Ended => new(
                 StepOutcome.Failed,
                 end.EndedBy == StepStop.Request ? StepReason.Cancelled : StepReason.Timeout,
-                said ?? "the other side ended it"),
-            NoAnswer => Unknown(end, said ?? "the other side did not answer"),
+                said ?? "the remote service stopped the operation"),
+            NoAnswer => Unknown(end, said ?? "the remote service did not respond"),
             null when end.EndedBy == StepStop.None => null,
-            null => Unknown(end, "the other side did not confirm in time that it ended the work"),
+            null => Unknown(end, "the remote service did not confirm in time that it stopped the operation"),
             { } code => Unknown(end, $"the client crashed (exit code {code})"),
         };
     }
 
     private static ConnectorFailure Unknown(ConnectorEnd end, string why) =>
-        new(StepOutcome.Unknown, end.ReasonWhenUnknown, $"{why}; whether it was done is unknown, and it may still go on");
+        new(StepOutcome.Unknown, end.ReasonWhenUnknown, $"{why}; the outcome is unknown, and the operation may still be running");
 }

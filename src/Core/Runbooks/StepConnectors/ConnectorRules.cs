@@ -13,15 +13,15 @@ internal static class ConnectorRules
         var problems = connector.Problems(step)
             .Concat(connector.NeedsHosts ? OfHosts(step, connector) : OfWorker(step)).Concat(OfFolder(step, connector));
         return step.Inventory.IsEmpty || connector.TakesAllHosts ? problems
-            : problems.Append(("inventory", "inventory is for playbooks, which need connector: ansible."));
+            : problems.Append(("inventory", "inventory requires connector: ansible."));
     }
 
     private static IEnumerable<(string Field, string Message)> OfFolder(RunbookStep step, StepConnector connector)
     {
         if (connector.NeedsFolder && step.Folder is null)
-            yield return ("folder", $"A step with connector: {step.Connector} needs folder: what it runs, beside the runbook.");
+            yield return ("folder", $"A step with connector: {step.Connector} requires folder, the path to its files relative to the runbook.");
         if (!connector.NeedsFolder && step.Folder is not null)
-            yield return ("folder", $"A step with connector: {step.Connector} takes no folder.");
+            yield return ("folder", $"A step with connector: {step.Connector} does not support folder.");
     }
 
     private static IEnumerable<(string Field, string Message)> OfHosts(RunbookStep step, StepConnector connector)
@@ -29,20 +29,22 @@ internal static class ConnectorRules
         if (step.Hosts.IsEmpty)
             yield return ("hosts", $"A step with connector: {step.Connector} needs hosts.");
         if (!step.Writable.IsEmpty)
-            yield return ("writable", "writable names paths of the worker's machine; on other hosts the account's own rights count.");
+            yield return ("writable", "writable applies only to steps on the worker. On remote hosts, the user's own permissions apply.");
         if (!step.Network.IsEmpty)
-            yield return ("network", "network is what a step reaches from the worker; on other hosts their own network counts.");
+            yield return ("network", "network applies only to steps on the worker. Remote hosts use their own network settings.");
         if (!connector.TakesAllHosts && step.Credentials.FirstOrDefault(c => c.Env is null) is { } file)
-            yield return ("credentials", $"The credential {file.Id} needs env: on other hosts a step has it as a variable, not as a file.");
+            yield return ("credentials",
+                $"The credential {file.Id} requires env. On remote hosts, credentials are passed as environment variables, not as files.");
     }
 
     private static IEnumerable<(string Field, string Message)> OfWorker(RunbookStep step)
     {
         if (!step.Hosts.IsEmpty)
-            yield return ("hosts", $"A step with connector: {step.Connector} acts on its worker and has no hosts.");
+            yield return ("hosts", $"A step with connector: {step.Connector} runs on the worker and cannot have hosts.");
         if ((step.Become ?? step.Rollback?.Become) is not null)
-            yield return ("become", "become is for steps on hosts, over SSH: on its worker's machine every step is an ordinary user.");
+            yield return ("become",
+                "become applies only to steps that run on hosts over SSH. Steps on the worker always run as an unprivileged user.");
         if (!step.Services.IsEmpty && step.Connector != "host")
-            yield return ("services", "services needs connector: host.");
+            yield return ("services", "services requires connector: host.");
     }
 }

@@ -36,5 +36,5 @@ public static class StepConnectorTable
 
     /// <summary>The connector of a planned step. One that this version does not know must not run as another.</summary>
     public static StepConnector Of(PlannedStep step) =>
-        Find(step.Connector ?? Default) ?? throw new NotSupportedException($"this version has no connector {step.Connector}");
+        Find(step.Connector ?? Default) ?? throw new NotSupportedException($"this version does not support the connector {step.Connector}");
 }

@@ -38,7 +38,8 @@ internal sealed class DataPlanner(Runbook runbook, IReadOnlyDictionary<string, s
             var isUndecidable = _budget.IsExceeded || (holds is null && !condition.NeedsSteps && !needsFound);
             if (isUndecidable && !wasExceeded)
                 _problems[number] = StepCondition.HostNames(step.When!).FirstOrDefault() is { } host
-                    ? $"{host} stands for the host of a group, whose steps stand under `steps`; elsewhere `hosts` chooses them: hosts: 'role=web, site=fra'."
+                    ? $"{host} refers to the current host of a rolling update and is only valid in its nested `steps`. Elsewhere, select hosts with "
+                        + "`hosts`, for example hosts: 'role=web, site=fra'."
                     : problem!;
             // One that needs steps is false here only when these cannot change that.
             if (isUndecidable || holds == false)

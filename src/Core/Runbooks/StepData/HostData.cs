@@ -50,7 +50,7 @@ public static class HostData
                 if (step.Hosts.FirstOrDefault(h => !known.Contains(h.Name)) is { } stranger)
                     yield return (
                         step.Number,
-                        $"{stranger.Name} is not among the hosts of step {finder.StepId}, which finds a value on each of its own."
+                        $"{stranger.Name} is not one of the hosts of step {finder.StepId}, so that step has no output for it."
                     );
             }
         }

@@ -31,7 +31,7 @@ public static class StepOutputReader
             var match = Regex.Match(text, pattern, RegexOptions.NonBacktracking | RegexOptions.Multiline | RegexOptions.CultureInvariant, MatchLimit);
             if (!match.Success)
             {
-                problem = "nothing fits its pattern";
+                problem = "its pattern did not match";
                 return null;
             }
 
@@ -52,7 +52,7 @@ public static class StepOutputReader
 
     /// <summary>Why a value cannot be handed on, or null.</summary>
     public static string? Problem(string value) => value.Length > MaxLength
-        ? $"it has {value.Length} characters, at most {MaxLength} are handed on"
+        ? $"it has {value.Length} characters; the maximum is {MaxLength}"
         : TextSafety.Problem(value, multiline: true);
 
     private static string? Place(string text, string pointer, out string? problem)

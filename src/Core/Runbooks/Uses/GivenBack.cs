@@ -72,8 +72,8 @@ internal sealed class GivenBack(ReportProblem report)
         var near = NearMiss.Find(output, use.Names.Keys);
         report(
             path,
-            $"{use.Runbook.RunbookId} gives back no {output}"
-                + (use.Names.Count == 0 ? ": it has no outputs." : $", only {string.Join(", ", use.Names.Keys)}.")
+            $"{use.Runbook.RunbookId} does not return {output}"
+                + (use.Names.Count == 0 ? ": it has no outputs." : $". Available outputs: {string.Join(", ", use.Names.Keys)}.")
                 + (near is null ? "" : $" Did you mean {near}?"),
             "output_unknown"
         );

@@ -55,9 +55,9 @@ internal sealed class RunbookComposer(Runbook outer, IUsableRunbooks usable, Rep
     {
         var end = problem.Path.IndexOf(']', StringComparison.Ordinal) + 1;
         if (!_sources.TryGetValue(problem.Path[..end], out var source))
-            return ("steps", $"With the steps of the runbooks that it uses: {problem.Message}");
+            return ("steps", $"After including the steps of other runbooks: {problem.Message}");
         return source.Used is { } step
-            ? (source.Path + ".use", $"The step {ShapeChecker.Shown(step)} cannot be used so: {problem.Message}")
+            ? (source.Path + ".use", $"The step {ShapeChecker.Shown(step)} cannot be included: {problem.Message}")
             : (source.Path + problem.Path[end..], problem.Message);
     }
 
@@ -97,11 +97,12 @@ internal sealed class RunbookComposer(Runbook outer, IUsableRunbooks usable, Rep
         if (Loop(used) is { } loop)
             report(path + ".use", loop);
         else if (outer.Environments.Except(used.Environments).ToList() is { Count: > 0 } missing)
-            report(path + ".use", $"{used.RunbookId} may not run in {string.Join(" or ", missing.Select(e => e.WireName()))}: write environments without it.");
+            report(path + ".use", $"{used.RunbookId} is not allowed to run in {string.Join(" or ", missing.Select(e => e.WireName()))}. Restrict "
+                + "this runbook's environments to match.");
         else if (_steps > RunbookShapes.MaxSteps)
-            report(path + ".use", $"With the steps of {used.RunbookId} the runbook has more than {RunbookShapes.MaxSteps}.");
+            report(path + ".use", $"Including {used.RunbookId} gives the runbook more than {RunbookShapes.MaxSteps} steps.");
         else if (_characters > RunbookLoader.MaxBytes)
-            report(path + ".use", $"With the steps of {used.RunbookId} the runbook is too large: at most {RunbookLoader.MaxBytes} bytes are stored.");
+            report(path + ".use", $"Including {used.RunbookId} makes the runbook too large. The maximum is {RunbookLoader.MaxBytes} bytes.");
         else
             return Take(path, isWork, user, use, found);
         return [];
@@ -196,7 +197,7 @@ internal sealed class RunbookComposer(Runbook outer, IUsableRunbooks usable, Rep
         if (ours.NetworkSegment != "any" && theirs.NetworkSegment != "any" && ours.NetworkSegment != theirs.NetworkSegment)
             report(
                 path + ".use",
-                $"{used.RunbookId} needs a worker in the network segment {theirs.NetworkSegment}, and this runbook one in {ours.NetworkSegment}."
+                $"{used.RunbookId} requires a worker in the network segment {theirs.NetworkSegment}, but this runbook requires {ours.NetworkSegment}."
             );
         _needs = new WorkerRequirements
         {
@@ -212,7 +213,7 @@ internal sealed class RunbookComposer(Runbook outer, IUsableRunbooks usable, Rep
         if (used.Uses.FirstOrDefault(u => u.RunbookId == outer.RunbookId) is { } back)
             return Itself([used.RunbookId, .. back.Through, back.RunbookId]);
         return used.Uses.FirstOrDefault(u => u.Through.Length + 2 > Deepest) is { } deep
-            ? $"Runbooks use each other at most {Deepest} deep: {Way([used.RunbookId, .. deep.Through, deep.RunbookId])}." : null;
+            ? $"Runbooks can be nested at most {Deepest} levels deep: {Way([used.RunbookId, .. deep.Through, deep.RunbookId])}." : null;
     }
 
     private string Itself(params string[] way) => $"A runbook cannot use itself: {Way(way)}.";
@@ -223,6 +224,6 @@ internal sealed class RunbookComposer(Runbook outer, IUsableRunbooks usable, Rep
     {
         var near = NearMiss.Find(id, usable.Ids.Select(i => i.Replace('-', '_')));
         var meant = near is null ? null : usable.Ids.FirstOrDefault(i => i.Replace('-', '_') == near);
-        return $"There is no runbook {id}{usable.Places}." + (meant is null ? "" : $" Did you mean {meant}?");
+        return $"Runbook {id} was not found{usable.Places}." + (meant is null ? "" : $" Did you mean {meant}?");
     }
 }

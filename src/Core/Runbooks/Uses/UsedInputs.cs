@@ -88,7 +88,7 @@ internal sealed class UsedInputs(Runbook outer, Runbook used, string prefix, Rep
     {
         (string Decides, IEnumerable<string> Texts)[] places =
         [
-            ("which address it calls", AddressText.Hosts(step)),
+            ("the URL", AddressText.Hosts(step)),
             .. StepFields.WithInputs.Select(f => (f.Decides!, f.Get(step))),
         ];
         foreach (var (decides, texts) in _decided.Count == 0 ? [] : places)
@@ -96,8 +96,8 @@ internal sealed class UsedInputs(Runbook outer, Runbook used, string prefix, Rep
             if (InputTemplate.Names(texts).FirstOrDefault(n => _decided.ContainsKey(NameOf(n))) is { } input)
                 report(
                     _decided[NameOf(input)],
-                    $"{input} of {used.RunbookId} decides for its step {ShapeChecker.Shown(step.Name)} {decides}, which must be known before the run "
-                        + "starts. What a step finds cannot be given there: give fixed text or an input.",
+                    $"The input {input} of {used.RunbookId} determines {decides} of its step {ShapeChecker.Shown(step.Name)}, which must be known "
+                        + "before the run starts. Pass literal text or an input instead of a step output.",
                     "value_needed_before_start"
                 );
         }
@@ -110,9 +110,9 @@ internal sealed class UsedInputs(Runbook outer, Runbook used, string prefix, Rep
         if (input.Type != InputType.List && given.IsList)
             report(field, $"{input.Name} of {used.RunbookId} takes one value, not a list.");
         else if (InputTemplate.Names(given.Texts).FirstOrDefault(n => _outer[n].Contains(InputType.File)) is { } file)
-            report(field, $"{file} is a file, and {input.Name} of {used.RunbookId} takes none.");
+            report(field, $"{file} is a file, but {input.Name} of {used.RunbookId} does not accept a file.");
         else if (input.Type != InputType.List && InputTemplate.Names(given.Texts).FirstOrDefault(n => _outer[n].Contains(InputType.List)) is { } list)
-            report(field, $"{list} is a list, and {input.Name} of {used.RunbookId} takes one value.");
+            report(field, $"{list} is a list, but {input.Name} of {used.RunbookId} takes one value.");
         else
             return true;
         return false;
@@ -126,6 +126,6 @@ internal sealed class UsedInputs(Runbook outer, Runbook used, string prefix, Rep
         else if (!given.IsList && InputTemplate.Parse(given.Texts[0]) is [TemplatePart.Input file] && _outer[file.Name].Contains(InputType.File))
             _names[input.Name] = file.Name;
         else
-            report("with." + given.Name, $"{input.Name} of {used.RunbookId} takes a file: name an input of type file, as {{{{inputs.NAME}}}}.");
+            report("with." + given.Name, $"{input.Name} of {used.RunbookId} requires a file. Pass an input of type file, as {{{{inputs.NAME}}}}.");
     }
 }

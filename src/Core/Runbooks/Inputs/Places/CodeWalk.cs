@@ -52,7 +52,7 @@ internal sealed class CodeWalk(IReadOnlyList<TemplatePlace> places, InputFlow? f
         if (words.Count == 0)
             return;
         if (++_depth > MaxDepth)
-            Refuse(words, "commands are wrapped too deeply to tell whether {0} stays data");
+            Refuse(words, "commands are nested too deeply to verify that {0} cannot run as code");
         else
             Program(words[0], [.. words.Skip(1)]);
         _depth--;
@@ -60,7 +60,7 @@ internal sealed class CodeWalk(IReadOnlyList<TemplatePlace> places, InputFlow? f
 
     private void Program(ShellWord program, IReadOnlyList<ShellWord> arguments)
     {
-        const string Problem = "{0} would name the program that runs. Write the program's name, one step for each when there are several";
+        const string Problem = "{0} would select the program to run. Use a fixed program name, with a separate step for each program";
         Refuse([program], Problem);
         RefusePositional(program, Problem);
         // A function that runs "$@" is given a program's name first and data behind it.
@@ -72,7 +72,8 @@ internal sealed class CodeWalk(IReadOnlyList<TemplatePlace> places, InputFlow? f
     private void Arguments(string program, IReadOnlyList<ShellWord> arguments)
     {
         if (TakeNames.Contains(program))
-            Refuse(arguments.Select(a => a with { Text = a.Text.Split('=')[0], Uses = null }), $"{{0}} would name the variable that {program} sets");
+            Refuse(arguments.Select(a => a with { Text = a.Text.Split('=')[0], Uses = null }),
+                $"{{0}} would select the variable that {program} sets");
         if (program is ShellScript.Arithmetic or ShellScript.Test or "[[" or "test" or "[")
         {
             Compute(program, arguments);
@@ -89,7 +90,7 @@ internal sealed class CodeWalk(IReadOnlyList<TemplatePlace> places, InputFlow? f
         foreach (var code in read.Code)
             Code(code, row, program, arguments);
         if (read.File is { Text: "" or [>= TemplateMark.First and <= TemplateMark.Last, ..] } file)
-            Refuse([file], $"{{0}} would name the file that {program} runs. Write the file's folder in front of it");
+            Refuse([file], $"{{0}} would select the file that {program} runs. Prefix it with the file's directory");
         if (_flow is not null && read.ReadsInput)
             Input(row, program);
         foreach (var operand in read.Operands.Where(o => o.Text is [>= TemplateMark.First and <= TemplateMark.Last, ..]))
@@ -101,7 +102,7 @@ internal sealed class CodeWalk(IReadOnlyList<TemplatePlace> places, InputFlow? f
     /// <summary>Bash computes with both sides of <c>-eq</c> and with names behind <c>-v</c>; an index in there runs commands.</summary>
     private void Compute(string program, IReadOnlyList<ShellWord> arguments)
     {
-        const string Problem = "bash computes with {0} here, and an expression may run commands as code. Write [ \"$a\" -gt \"$b\" ], "
+        const string Problem = "bash evaluates {0} as an arithmetic expression here, which can run commands as code. Use [ \"$a\" -gt \"$b\" ], "
             + "or restrict the input with type: integer";
         var computes = program == ShellScript.Arithmetic || arguments.Any(a => a.Text == "-v"
             || (program is ShellScript.Test or "[[" && a.Text is "-eq" or "-ne" or "-lt" or "-le" or "-gt" or "-ge"));
@@ -124,7 +125,7 @@ internal sealed class CodeWalk(IReadOnlyList<TemplatePlace> places, InputFlow? f
     /// </summary>
     private void Input(Interpreter row, string program)
     {
-        var problem = $"{program} reads its program from the input, and {{0}} may be part of that. Give the program as an argument";
+        var problem = $"{program} reads its program from standard input, which may include {{0}}. Pass the program as an argument";
         if (_isDocument || row.Language is CodeLanguage.Sql or CodeLanguage.BackslashSql)
             _flow!.Refuse(_input ?? default, problem);
         else
@@ -135,7 +136,7 @@ internal sealed class CodeWalk(IReadOnlyList<TemplatePlace> places, InputFlow? f
     {
         var text = code.Text.Text ?? "";
         var advice = row.Advice.Length == 0 ? "" : ": " + row.Advice.Replace("{1}", program, StringComparison.Ordinal);
-        var problem = $"the text is read as code by {program}, where a value of {{0}} could become code too{advice}";
+        var problem = $"{program} interprets this text as code, so the value of {{0}} could run as code{advice}";
         if (code.Text.Dynamic)
         {
             // What a computed part leaves open (a quote, a comment) cannot be seen.
@@ -158,7 +159,7 @@ internal sealed class CodeWalk(IReadOnlyList<TemplatePlace> places, InputFlow? f
             Apply(text[at], Quoting.OfShell(contexts[at], text, at), problem);
         var parsed = ShellScript.Parse(text, isBash);
         Refuse(parsed.Functions.Concat(parsed.Assigned.Select(a => a.Name)).Select(n => new ShellWord(n)),
-            "{0} would name a function or variable of the script");
+            "{0} would select a function or variable in the script");
         var outer = (_positional, _flow);
         (_positional, _flow) = (positional, new InputFlow(parsed, places, _flow));
         foreach (var command in parsed.Commands)

@@ -56,7 +56,7 @@ public sealed class AnsibleConnector : StepConnector
     /// <inheritdoc/>
     public override ImmutableArray<OwnCapability> Offers =>
     [
-        new(Capability, "install Ansible on a worker (Debian's package ansible-core) and start it again")
+        new(Capability, "install Ansible on a worker (Debian package ansible-core) and restart the worker")
         {
             Program = "ansible-playbook",
             IsOptional = true,
@@ -76,8 +76,8 @@ public sealed class AnsibleConnector : StepConnector
             return null;
         var (accounts, time) = (step.Hosts.Where(h => h.Certificate).Select(h => h.User).Distinct(StringComparer.Ordinal),
             TimeSpan.FromSeconds(Math.Max(step.TimeoutSeconds, step.Rollback?.TimeoutSeconds ?? 0)));
-        return new("login", $"by certificates that allow every command of {string.Join(", ", accounts)} on these hosts for the step's time, at most "
-            + $"{DurationText.Format(time)}: which scripts Ansible sends is not known beforehand");
+        return new("login", $"with certificates that allow any command as {string.Join(", ", accounts)} on these hosts for the duration of the step "
+            + $"(at most {DurationText.Format(time)}), because Ansible's scripts are not known in advance");
     }
 
     private static bool TakesCertificates(PlannedStep step) => !step.Hosts.IsDefault && step.Hosts.Any(h => h.Way.Any(way => way.Certificate));
@@ -123,7 +123,7 @@ public sealed class AnsibleConnector : StepConnector
     {
         if (step.Command.Shell)
         {
-            yield return ("command", "A step with connector: ansible has a list of words: a playbook and options.");
+            yield return ("command", "With connector: ansible, the command must be a list: a playbook followed by options.");
             yield break;
         }
 
@@ -135,7 +135,7 @@ public sealed class AnsibleConnector : StepConnector
             .Select(PlaybookCall.WrittenProblem).FirstOrDefault(p => p is not null) is { } variable)
             yield return ("command", variable);
         if (step.Expect != new StepExpectation(0, null))
-            yield return ("expect", "Of a playbook Ansible says on each host whether it went well.");
+            yield return ("expect", "expect is not supported for playbooks. Ansible reports success or failure for each host.");
     }
 
     /// <inheritdoc/>

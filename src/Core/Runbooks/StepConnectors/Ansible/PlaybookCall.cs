@@ -8,7 +8,8 @@ namespace Cavra.Actors.Runbooks.StepConnectors.Ansible;
 /// </summary>
 public sealed partial record PlaybookCall
 {
-    private const string Form = "The command is a playbook of the step's folder and options of ansible-playbook, such as [site.yml, --tags, config].";
+    private const string Form =
+        "The command must be a playbook in the step's folder followed by ansible-playbook options, such as [site.yml, --tags, config].";
     private static readonly string[] Flags =
         ["--check", "-C", "--diff", "-D", "--force-handlers", "--flush-cache", "-v", "-vv", "-vvv", "-vvvv", "--verbose"];
     private static readonly string[] Plain = ["--tags", "-t", "--skip-tags", "--start-at-task", "--vault-id", "--vault-password-file", "--vault-pass-file"];
@@ -16,10 +17,10 @@ public sealed partial record PlaybookCall
     private static readonly (string[] Options, string Instead)[] Elsewhere =
     [
         (["--inventory", "--inventory-file", "-i", "--limit", "-l"], "hosts"),
-        (["--forks", "-f"], "rollout with at_once"),
+        (["--forks", "-f"], "rollout.at_once"),
         (["--become", "-b", "--become-user", "--become-method"], "become"),
         (["--user", "-u", "--private-key", "--key-file", "--ask-pass", "-k", "--ask-become-pass", "-K", "--connection", "-c"],
-            "the accounts and credentials of the hosts in the inventory"),
+            "the users and credentials of the inventory hosts"),
     ];
 
     /// <summary>The playbooks, in order.</summary>
@@ -60,13 +61,13 @@ public sealed partial record PlaybookCall
 
     /// <summary>What is wrong with a variable as its author wrote it: several in one word are one to this system.</summary>
     public static string? WrittenProblem(string variable) => variable is not ['{' or '@', ..] && Another().IsMatch(variable)
-        ? $"{variable} sets one variable to a text with an equals sign; give each variable an -e of its own, or write an object of JSON."
+        ? $"{variable} sets one variable to a value that contains an equals sign. Use a separate -e for each variable, or pass a JSON object."
         : null;
 
     private PlaybookCall With(string playbook, ref string? problem)
     {
         if (playbook.Length == 0 || playbook[0] == '/' || playbook.Split('/').Contains(".."))
-            problem = $"'{playbook}' is no playbook of the step's folder.";
+            problem = $"'{playbook}' is not a playbook in the step's folder.";
         return this with { Playbooks = Playbooks.Add(playbook) };
     }
 
@@ -81,15 +82,16 @@ public sealed partial record PlaybookCall
 
     private static string Unknown(string option) =>
         Array.Find(Elsewhere, e => e.Options.Contains(option)) is { Instead: { } instead }
-            ? $"{option} does not belong in the command: that is what {instead} of the step say{(instead.Contains(' ', StringComparison.Ordinal) || instead == "hosts" ? "" : "s")}."
-            : $"{option} is none of {string.Join(", ", Plain.Concat(OfVariables).Concat(Flags).Where(o => o.StartsWith("--", StringComparison.Ordinal)))}.";
+            ? $"{option} is not allowed in the command. Use {instead} instead."
+            : $"{option} is not a supported option. Supported options: "
+                + $"{string.Join(", ", Plain.Concat(OfVariables).Concat(Flags).Where(o => o.StartsWith("--", StringComparison.Ordinal)))}.";
 
     private static string? VariableProblem(string text) => text switch
     {
-        ['@', '/', ..] when !text.StartsWith("@/run/cavra/", StringComparison.Ordinal) => $"{text} is no file of the step's folder.",
+        ['@', '/', ..] when !text.StartsWith("@/run/cavra/", StringComparison.Ordinal) => $"{text} is not a file in the step's folder.",
         ['@', ..] => null,
         ['{', ..] => PlaybookVariables.JsonProblem(text),
-        _ => Named().IsMatch(text) ? null : $"'{text}' is neither NAME=TEXT nor an object of JSON nor @FILE.",
+        _ => Named().IsMatch(text) ? null : $"'{text}' must be NAME=TEXT, a JSON object or @FILE.",
     };
 
     [GeneratedRegex("^[A-Za-z_][A-Za-z0-9_]*=", RegexOptions.None, matchTimeoutMilliseconds: 1000)]

@@ -17,12 +17,12 @@ internal static partial class PlaybookFailure
         var at = Array.FindIndex(lines, l => l.StartsWith("Syntax Error while loading YAML", StringComparison.Ordinal)) + 1;
         var said = at > 0 && at < lines.Length ? lines[at]
             : Array.Find(lines, l => l.StartsWith(Error, StringComparison.Ordinal))?[Error.Length..]
-            ?? end.LastWords ?? $"Ansible ended with exit code {end.ExitCode}";
+            ?? end.LastWords ?? $"Ansible exited with code {end.ExitCode}";
         var place = Place().Match(end.Said) is { Success: true } found
             ? $"{found.Groups["file"].Value}:{found.Groups["line"].Value}:{found.Groups["column"].Value}: "
             : "";
         var advice = said.Contains("no vault secrets", StringComparison.Ordinal)
-            ? $". Give the step the vault's password as a credential, and --vault-password-file {ConnectorLaunch.Credentials}/ID"
+            ? $". Add the Ansible Vault password to the step as a credential, and pass --vault-password-file {ConnectorLaunch.Credentials}/ID"
             : "";
         return new(StepOutcome.NotRun, StepReason.ExitCode, place + said.TrimEnd('.') + advice);
     }
@@ -47,7 +47,7 @@ internal static partial class PlaybookFailure
         var groups = PlaybookInventory.GroupsOf(host).ToList();
         var known = groups.Count == 0 ? "it is in no group" : $"its groups are {string.Join(", ", groups)}";
         var plays = string.Join(" and ", PlaybookCall.Read(call.Command.Argv, out _)?.Playbooks ?? []);
-        return new(StepOutcome.NotRun, StepReason.ExitCode, $"no play of {plays} is for {host.Name}: {known}");
+        return new(StepOutcome.NotRun, StepReason.ExitCode, $"no play in {plays} matches {host.Name}: {known}");
     }
 
     [GeneratedRegex("The error appears to be in '(/tmp/[^/']+/folder/)?(?<file>[^'\n]+)': line (?<line>[0-9]+), column (?<column>[0-9]+)",

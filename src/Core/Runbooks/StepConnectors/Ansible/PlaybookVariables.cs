@@ -67,7 +67,7 @@ internal static partial class PlaybookVariables
         }
         catch (JsonException error)
         {
-            return $"The variables are no object of JSON: {error.Message}";
+            return $"The variables are not a valid JSON object: {error.Message}";
         }
     }
 

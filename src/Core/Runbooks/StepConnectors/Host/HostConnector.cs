@@ -35,13 +35,13 @@ public sealed class HostConnector : StepConnector
 
     /// <summary>A job of the service manager does not end with the step that asked for it.</summary>
     public override ConnectorFailure? Failure(ConnectorCall call, ConnectorEnd end) => end.GoesOn is { } job && end.ExitCode != 0
-        ? new(StepOutcome.Unknown, end.ReasonWhenUnknown, $"{job} had not ended; the service manager goes on with it")
+        ? new(StepOutcome.Unknown, end.ReasonWhenUnknown, $"{job} did not finish; the service manager is still running it")
         : null;
 
     /// <inheritdoc/>
     internal override IEnumerable<(string Field, string Message)> Problems(RunbookStep step)
     {
         foreach (var unit in step.Services.Where(unit => !ServiceUnits.IsName(unit)))
-            yield return ("services", $"{unit} is not the name of a unit, such as nginx or nginx.service.");
+            yield return ("services", $"{unit} is not a valid unit name. Use a name such as nginx or nginx.service.");
     }
 }

@@ -92,12 +92,13 @@ public static class ServiceRequests
         if (!Changing.Contains(operands[0]))
             return $"systemctl {operands[0]} is not available to steps";
         if (operands.Count == 1)
-            return $"systemctl {operands[0]} needs the name of a unit";
+            return $"systemctl {operands[0]} requires a unit name";
         var foreign = operands
             .Skip(1)
             .FirstOrDefault(unit => !ServiceUnits.IsName(unit) || !units.Any(own => ServiceUnits.Full(own) == ServiceUnits.Full(unit)));
         return foreign is null
             ? null
-            : $"this step may not {operands[0]} {foreign}: it names {(units.IsEmpty ? "no services" : "services: " + string.Join(", ", units))}";
+            : $"this step is not allowed to {operands[0]} {foreign}: it lists "
+                + $"{(units.IsEmpty ? "no services" : "services: " + string.Join(", ", units))}";
     }
 }

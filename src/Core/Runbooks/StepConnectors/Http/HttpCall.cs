@@ -44,11 +44,11 @@ public sealed record HttpCall
     /// <summary>Reads a command; null with a problem in words.</summary>
     public static HttpCall? Read(IReadOnlyList<string> words, out string? problem)
     {
-        problem = words.Count < 2 ? "The command is a method and an address, such as [GET, https://api-1:8443/health]."
-            : !Methods.Contains(words[0]) ? $"{words[0]} is none of {string.Join(", ", Methods)}."
+        problem = words.Count < 2 ? "The command must be a method and a URL, such as [GET, https://api-1:8443/health]."
+            : !Methods.Contains(words[0]) ? $"{words[0]} is not a supported method. Use one of {string.Join(", ", Methods)}."
             : !Uri.TryCreate(words[1], UriKind.Absolute, out var at) || at.Scheme is not ("http" or "https")
-                ? $"{words[1]} is not an http or https address."
-            : at.UserInfo.Length > 0 ? "A password does not belong in the address: give the step a credential and --token."
+                ? $"{words[1]} is not an http or https URL."
+            : at.UserInfo.Length > 0 ? "The URL must not contain a password. Add a credential to the step and use --token."
             : AddressText.PathProblem(words[1]);
         if (problem is not null)
             return null;
@@ -79,7 +79,7 @@ public sealed record HttpCall
             case HeaderOption when value.Length > 0 && !value.Contains('/', StringComparison.Ordinal):
                 return this with { HeaderFile = value };
             case ServiceConnector.AuthorityOption or HeaderOption:
-                problem = $"{word} needs the name of a file{(word == HeaderOption ? " in the step's folder" : "")}.";
+                problem = $"{word} requires a file name{(word == HeaderOption ? " in the step's folder" : "")}.";
                 return this;
             case "--status":
                 var parts = value.Split('-');
@@ -97,13 +97,14 @@ public sealed record HttpCall
 
         var colon = value.IndexOf(':', StringComparison.Ordinal);
         if (word.StartsWith("--", StringComparison.Ordinal))
-            problem = $"{word} is none of --json, --status, --token, {ServiceConnector.AuthorityOption}, {HeaderOption}.";
+            problem = $"{word} is not a supported option. Supported options: --json, --status, --token, {ServiceConnector.AuthorityOption}, "
+                + $"{HeaderOption}.";
         else if (
             colon < 1
             || value.AsSpan().ContainsAny('\r', '\n')
             || value[..colon].Any(c => !char.IsAsciiLetterOrDigit(c) && c is not ('-' or '_'))
         )
-            problem = $"{value} is not a header such as Accept: application/json.";
+            problem = $"{value} is not a valid header. Use a form such as Accept: application/json.";
         else
             return this with { Headers = Headers.Add((value[..colon], value[(colon + 1)..].Trim())) };
         return this;

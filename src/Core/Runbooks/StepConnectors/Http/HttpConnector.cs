@@ -25,7 +25,7 @@ public sealed class HttpConnector : ServiceConnector
                 end.EndedBy == StepStop.Request ? StepReason.Cancelled : StepReason.Unreachable,
                 $"{why}; the request was not sent"),
         { Outcome: StepOutcome.Unknown } unknown when HttpCall.Read(call.Command.Argv, out _) is { OnlyReads: true } =>
-            new(StepOutcome.Failed, unknown.Reason, end.LastWords ?? "there was no answer"),
+            new(StepOutcome.Failed, unknown.Reason, end.LastWords ?? "no response was received"),
         var other => other,
     };
 
@@ -55,11 +55,11 @@ public sealed class HttpConnector : ServiceConnector
         if (AddressText.HostProblem(step) is { } host)
             yield return ("command", host);
         if (step.Command.Shell)
-            yield return ("command", "A step with connector: http has a list of words: a method, an address and headers.");
+            yield return ("command", "With connector: http, the command must be a list: a method, a URL and headers.");
         // What inputs make of the rest is looked at when the plan is made.
         else if (!step.Command.Argv.Any(InputTemplate.HasTemplate) && CommandProblem(step.Command) is { } problem)
             yield return ("command", problem);
         else if (step.Command.Argv is [_, var address, ..] && InputTemplate.Parse(address) is [TemplatePart.Input or TemplatePart.Unknown, ..])
-            yield return ("command", "The address must begin with its own text, such as https://{{inputs.host}}/health.");
+            yield return ("command", "The URL must start with literal text, such as https://{{inputs.host}}/health.");
     }
 }

@@ -12,7 +12,8 @@ namespace Cavra.Actors.Runbooks.StepConnectors.Mcp;
 public sealed record McpCall(Uri Address, string Tool, string Definition, string Json, string? Token)
 {
     private const string Form =
-        "The command is a server's address, a tool and its definition, such as [https://tools.example/mcp, close_alert, --definition, sha256:...].";
+        "The command must be a server URL, a tool name and the tool's definition digest, such as [https://tools.example/mcp, close_alert, "
+            + "--definition, sha256:...].";
     private static readonly ImmutableArray<string> Options = ["--definition", "--json", "--token", ServiceConnector.AuthorityOption];
 
     /// <summary>File with the certificates that the server's own must lead to; null for those that the machine trusts.</summary>
@@ -25,22 +26,23 @@ public sealed record McpCall(Uri Address, string Tool, string Definition, string
         problem =
             words.Count < 2 ? Form
             : !Uri.TryCreate(words[0], UriKind.Absolute, out var at) || at.Scheme is not ("http" or "https")
-                ? $"{words[0]} is not an http or https address."
-            : at.UserInfo.Length > 0 ? "A password does not belong in the address: give the step a credential and --token."
+                ? $"{words[0]} is not an http or https URL."
+            : at.UserInfo.Length > 0 ? "The URL must not contain a password. Add a credential to the step and use --token."
             : words[1].Length is 0 or > 128 || words[1].Any(c => !char.IsAsciiLetterOrDigit(c) && c is not ('_' or '-' or '.' or '/'))
-                ? $"{words[1]} is not the name of a tool."
+                ? $"{words[1]} is not a valid tool name."
             : AddressText.PathProblem(words[0]);
         for (var i = 2; i < words.Count && problem is null; i += 2)
         {
-            if (!Options.Contains(words[i])) problem = $"{words[i]} is none of {string.Join(", ", Options)}.";
+            if (!Options.Contains(words[i])) problem = $"{words[i]} is not a supported option. Supported options: {string.Join(", ", Options)}.";
             else if (i + 1 == words.Count) problem = $"{words[i]} needs a value.";
-            else if (!options.TryAdd(words[i], words[i + 1])) problem = $"{words[i]} stands there twice.";
+            else if (!options.TryAdd(words[i], words[i + 1])) problem = $"{words[i]} is specified twice.";
         }
 
         var definition = options.GetValueOrDefault("--definition", "");
         if (problem is null && !ToolDefinition.IsDigest(definition))
             problem =
-                "--definition says which definition of the tool is approved: sha256: and 64 hex digits, as `cavra runbook tools ADDRESS` prints them.";
+                "--definition must be the digest of the approved tool definition: sha256: followed by 64 hex digits. To get it, run `cavra runbook "
+                    + "tools ADDRESS`.";
         var json = options.GetValueOrDefault("--json", "{}");
         if (problem is null && !IsObject(json))
             problem = "--json is not a JSON object.";

@@ -37,7 +37,7 @@ public sealed class McpConnector : ServiceConnector
 
     /// <inheritdoc/>
     public override ConnectorFailure? Failure(ConnectorCall call, ConnectorEnd end) => end.ExitCode == OtherDefinition
-        ? new ConnectorFailure(StepOutcome.NotRun, StepReason.DigestMismatch, end.LastWords ?? "the tool has another definition")
+        ? new ConnectorFailure(StepOutcome.NotRun, StepReason.DigestMismatch, end.LastWords ?? "the tool definition has changed")
         : base.Failure(call, end);
 
     /// <inheritdoc/>
@@ -46,13 +46,13 @@ public sealed class McpConnector : ServiceConnector
         if (AddressText.HostProblem(step) is { } host)
             yield return ("command", host);
         if (step.Command.Shell)
-            yield return ("command", "A step with connector: mcp has a list of words: a server's address, a tool and its definition.");
+            yield return ("command", "With connector: mcp, the command must be a list: a server URL, a tool name and the tool's definition digest.");
         // What inputs make of the rest is looked at when the plan is made.
         else if (!step.Command.Argv.Any(InputTemplate.HasTemplate) && CommandProblem(step.Command) is { } problem)
             yield return ("command", problem);
         else if (step.Command.Argv is [_, var tool, ..] && InputTemplate.HasTemplate(tool))
-            yield return ("command", "The tool is named by the runbook, not by an input.");
+            yield return ("command", "The tool name cannot come from an input.");
         else if (step.Command.Argv is [var address, ..] && InputTemplate.Parse(address) is [TemplatePart.Input or TemplatePart.Unknown, ..])
-            yield return ("command", "The address must begin with its own text, such as https://{{inputs.host}}/mcp.");
+            yield return ("command", "The URL must start with literal text, such as https://{{inputs.host}}/mcp.");
     }
 }

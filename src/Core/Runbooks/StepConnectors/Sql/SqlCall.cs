@@ -71,12 +71,12 @@ public sealed partial record SqlCall
         var options = words.TakeWhile(w => w.StartsWith("--", StringComparison.Ordinal)).ToList();
         var rest = words.Skip(options.Count).ToList();
         problem = options.Find(o => o is not ("--transaction" or DryOption or "--json")) is { } unknown
-            ? $"{unknown} is none of --transaction, {DryOption}, --json."
+            ? $"{unknown} is not a supported option. Supported options: --transaction, {DryOption}, --json."
             : rest.Count == 0 || !Uri.TryCreate(rest[0], UriKind.Absolute, out var at) || !Schemes.Contains(at.Scheme) || at.Host.Length == 0
-                ? "The first word must be the database's address, such as postgresql://monitor@db-1:5432/app."
+                ? "The first argument must be the database URL, such as postgresql://monitor@db-1:5432/app."
             : at.UserInfo.Contains(':', StringComparison.Ordinal)
-                ? "A password does not belong in the address: give the step a credential with env: DB_PASSWORD."
-            : rest.Count == 1 ? "Behind the address comes a statement."
+                ? "The URL must not contain a password. Add a credential with env: DB_PASSWORD to the step."
+            : rest.Count == 1 ? "A SQL statement is required after the URL."
             : AddressText.PathProblem(rest[0]);
         if (problem is not null)
             return null;
@@ -101,9 +101,9 @@ public sealed partial record SqlCall
 
     /// <summary>MySQL commits by itself at most statements that change no rows, so only those are allowed there that it can take back.</summary>
     private static string? DryProblem(string statement, bool isPostgres) =>
-        isPostgres && EndIn(statement) is { } word ? $"{word} would end the transaction that {DryOption} takes back."
+        isPostgres && EndIn(statement) is { } word ? $"{word} would end the transaction that {DryOption} rolls back."
         : !isPostgres && !OfRows().IsMatch(statement)
-            ? $"With {DryOption} a MySQL or MariaDB takes single statements that read or change rows; others it could not take back."
+            ? $"On MySQL and MariaDB, {DryOption} supports only single statements that read or change rows. Other statements cannot be rolled back."
         : null;
 
     private static string? EndIn(string statement)

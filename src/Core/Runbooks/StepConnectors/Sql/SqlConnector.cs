@@ -55,13 +55,14 @@ public sealed class SqlConnector : ClientConnector
         if (AddressText.HostProblem(step) is { } host)
             yield return ("command", host);
         if (step.Command.Shell)
-            yield return ("command", "A step with connector: sql has a list of words: an address, a statement and its values.");
+            yield return ("command", "With connector: sql, the command must be a list: a database URL, a statement and its parameters.");
         else if (SqlCall.Read(step.Command.Argv, out var problem) is not { } call)
             yield return ("command", problem!);
         else if (call.Statements.FirstOrDefault(s => InputTemplate.HasTemplate(s.Text)) is { } mixed)
             yield return (
                 "command",
-                $"An input in a statement's text would be read as SQL. Write {(call.IsPostgres ? "$1" : "?")} there and the input as the next word: {Shown(mixed)}."
+                $"An input inside a statement would be interpreted as SQL. Use the placeholder {(call.IsPostgres ? "$1" : "?")} and pass the input "
+                    + $"as the next argument: {Shown(mixed)}."
             );
     }
 

@@ -79,7 +79,7 @@ public sealed record SqlOptions
     {
         problem = null;
         if (address.Contains('#', StringComparison.Ordinal) && !InputTemplate.HasTemplate(address))
-            problem = "The address has a #: write it as %23.";
+            problem = "The URL contains #. Encode it as %23.";
         var options = new SqlOptions();
         var names = new HashSet<string>(StringComparer.Ordinal);
         var start = address.IndexOf('?', StringComparison.Ordinal);
@@ -89,7 +89,7 @@ public sealed record SqlOptions
                 return null;
             var parts = pair.Split('=', 2);
             if (!names.Add(parts[0]))
-                problem = $"{parts[0]} stands twice in the address.";
+                problem = $"{parts[0]} appears twice in the URL.";
             else if (parts.Length == 1 || !(isPostgres ? OfPostgres : OfMySql).Contains(parts[0]))
                 problem = Unknown(parts[0], isPostgres);
             else if (!InputTemplate.HasTemplate(parts[1]))
@@ -103,8 +103,8 @@ public sealed record SqlOptions
     }
 
     private static string Unknown(string name, bool isPostgres) => name is "password" or "sslpassword"
-        ? "A password does not belong in the address: give the step a credential with env: DB_PASSWORD."
-        : $"{name} in the address has no effect here; these have: {string.Join(", ", isPostgres ? OfPostgres : OfMySql)}.";
+        ? "The URL must not contain a password. Add a credential with env: DB_PASSWORD to the step."
+        : $"The URL parameter {name} is not supported. Supported parameters: {string.Join(", ", isPostgres ? OfPostgres : OfMySql)}.";
 
     private SqlOptions With(string name, string value, ref string? problem)
     {
@@ -125,7 +125,7 @@ public sealed record SqlOptions
                 when int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var seconds) && seconds <= MostConnectSeconds:
                 return this with { ConnectSeconds = seconds };
             default:
-                problem = $"{name}={value} in the address is not {Expected(name)}.";
+                problem = $"{name}={value} in the URL is invalid. Expected {Expected(name)}.";
                 return this;
         }
     }
@@ -136,11 +136,11 @@ public sealed record SqlOptions
         "ssl-mode" => string.Join(", ", MySqlTlsModes.Keys.Select(mode => mode.ToUpperInvariant()).Order()),
         "connect_timeout" => $"a number of seconds up to {MostConnectSeconds}",
         "channel_binding" => "require, prefer or disable",
-        _ => $"the absolute path of a file that the step sees, or {SystemAuthorities}",
+        _ => $"the absolute path of a file that the step can read, or {SystemAuthorities}",
     };
 
     /// <summary>Who names an authority wants the server's certificate to be verified: the connection must not go without TLS.</summary>
     private string? Contradiction() => RootCertificate is not null && Tls < TlsMode.Require
-        ? "A certificate authority in the address needs sslmode=verify-full beside it, or verify-ca."
+        ? "A CA certificate in the URL requires sslmode=verify-full or sslmode=verify-ca."
         : null;
 }

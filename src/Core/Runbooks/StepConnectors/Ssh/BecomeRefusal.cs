@@ -49,9 +49,9 @@ internal static class BecomeRefusal
         var words = LastLine(said.Replace(SudoScript.ShellMark + "\n", "", StringComparison.Ordinal)).TrimEnd('.');
         var file = become.Method == BecomeMethod.Doas ? "doas.conf" : "sudoers (visudo)";
         var advice = lines.Count == 0
-            ? $". No line in its {file} can allow exactly these arguments: put the command into a script that root owns, and allow that"
-            : $". To allow exactly this, add to its {file}: {string.Join(" and: ", lines)}";
-        var refusal = $"{host.Name} does not let {host.User} act as {become.Account}{(words.Length > 0 ? ": " + words : "")}";
+            ? $". No {file} rule can allow exactly these arguments. Put the command in a root-owned script and allow that script"
+            : $". To allow exactly this command, add the following to {file} on the host: {string.Join(" and: ", lines)}";
+        var refusal = $"{host.Name} does not allow {host.User} to run commands as {become.Account}{(words.Length > 0 ? ": " + words : "")}";
         return new ConnectorFailure(StepOutcome.NotRun, StepReason.BecomeRefused, $"{refusal}. Nothing was changed{advice}");
     }
 

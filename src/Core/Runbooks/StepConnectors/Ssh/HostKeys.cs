@@ -19,8 +19,8 @@ internal static partial class HostKeys
             return null;
         var known = string.Join(" or ", host.HostKeys.Select(InventoryHost.FingerprintOf));
         var shown = FingerprintText().Matches(said).Select(match => match.Value).LastOrDefault() ?? "a key of another type";
-        return $"{host.Name} showed another host key: {shown}, and the inventory has {known}. Nothing was run there. "
-            + "If the host was set up anew, store its new key; if not, somebody may be in between";
+        return $"{host.Name} presented an unexpected host key: {shown}, but the inventory has {known}. Nothing was run on the host. If the host was "
+            + "reinstalled, save its new key. Otherwise, this may be a man-in-the-middle attack";
     }
 
     [GeneratedRegex("SHA256:[A-Za-z0-9+/]{43}", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]

@@ -19,8 +19,8 @@ public sealed class SshConnector : StepConnector
     /// <summary>Capability of a worker that can log in by a certificate.</summary>
     public const string CertificateCapability = "ssh-certificates";
 
-    private const string CertificateAdvice = " It took no certificate: compare its sshd_config with cavra host ca, its clock, and login_from with "
-        + "the address in its log";
+    private const string CertificateAdvice = " The host did not accept the certificate. Compare its sshd_config with cavra host ca, check its "
+        + "clock, and check that login_from matches the address in its log";
 
     /// <inheritdoc/>
     public override string Name => "ssh";
@@ -31,7 +31,7 @@ public sealed class SshConnector : StepConnector
     /// <inheritdoc/>
     public override ImmutableArray<OwnCapability> Offers =>
     [
-        new(Capability, "install the OpenSSH client on a worker and start it again") { Program = "ssh" },
+        new(Capability, "install the OpenSSH client on a worker and restart the worker") { Program = "ssh" },
         new(BecomeCapability) { Program = "ssh" },
         new(CertificateCapability) { Program = "ssh" },
     ];
@@ -99,24 +99,25 @@ public sealed class SshConnector : StepConnector
                 StepOutcome.Unknown,
                 end.ReasonWhenUnknown,
                 become is null && end.WasPolite
-                    ? $"it was ended on {host.Name}, but not what it had started there as another account (sudo): that may still run"
-                    : $"{host.Name} did not confirm in time that it was ended there: it may still run{(become is null ? "" : $", as {become.Account}")}");
+                    ? $"the command was stopped on {host.Name}, but processes that it started as another user (sudo) may still be running"
+                    : $"{host.Name} did not confirm in time that the command stopped; it may still be "
+                        + $"running{(become is null ? "" : $" as {become.Account}")}");
         if (end.Began || (end.WasSent && end.ExitCode is null))
         {
             return new ConnectorFailure(StepOutcome.Unknown, StepReason.ConnectionLost,
-                $"the connection to {host.Name} broke while the command ran there; what it did is unknown");
+                $"the connection to {host.Name} was lost while the command was running; the outcome is unknown");
         }
 
         if (end is { ExitCode: ApprovedScript.RefusalCode } && end.Said.Contains(ApprovedScript.Refusal, StringComparison.Ordinal))
             return new ConnectorFailure(StepOutcome.NotRun, StepReason.DigestMismatch,
-                $"{host.Name} refused the script: the certificate allows only the one that was approved. Nothing was run there");
+                $"{host.Name} rejected the script because the certificate allows only the approved script. Nothing was run on the host");
         var failed = host.Way.FirstOrDefault(next => next.Name == end.At) ?? host;
         if (HostKeys.Changed(failed, end.Said) is { } changed)
             return new ConnectorFailure(StepOutcome.NotRun, StepReason.HostKeyChanged, changed);
         var where = failed == host ? "" : $"its jump host {failed.Name}: ";
         var silence = end.WasSent
-            ? $"the shell of {host.User} ended with exit code {end.ExitCode} and read no command"
-            : "the client ended without a word";
+            ? $"the login shell of {host.User} exited with code {end.ExitCode} without reading the command"
+            : "the SSH client exited without an error message";
         var advice = failed.Certificate && end.Said.Contains("Permission denied", StringComparison.Ordinal) ? CertificateAdvice : "";
         return new ConnectorFailure(
             StepOutcome.NotRun, StepReason.Unreachable, $"{host.Name} cannot be reached: {where}{ServerWords.Of(end.Said) ?? silence}{advice}");
@@ -144,7 +145,7 @@ public sealed class SshConnector : StepConnector
     }
 
     private static PlannedHost HostOf(ConnectorCall call) =>
-        call.Host ?? throw new ArgumentException("a step over SSH without a host", nameof(call));
+        call.Host ?? throw new ArgumentException("an SSH step requires a host", nameof(call));
 
     /// <summary>What a certificate for a login must force: at the host itself the launcher of this call, at a jump host nothing that runs.</summary>
     /// <param name="login">The host that is logged in to.</param>
