@@ -26,7 +26,7 @@ public sealed class StepFieldTests(ApiFixture fixture)
         // A quorum needs somebody.
         await tenant.Approver.Get(Path);
         await using var worker = await tenant.Worker();
-        string[] told = ["description: Is /srv really full?", "expect: output with %"];
+        string[] told = ["description: Is /srv really full?", "expect: output matching %"];
 
         var preview = await tenant.Operator.Post(
             Path + "/preview",

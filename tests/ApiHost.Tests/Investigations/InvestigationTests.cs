@@ -137,7 +137,7 @@ public sealed class InvestigationTests(ApiFixture fixture)
 
         (draft.Status, draft.Type).ShouldBe((200, "text/markdown"), draft.Text);
         draft.Text.ShouldStartWith("---\nrunbook:\n  id: rb-checkout-is-slow\n  environments: [dev]\n---\n\n# checkout is slow\n\n> old logs fill the disk (otto)\n");
-        draft.Text.ShouldEndWith("## Also looked at\n\n> touch '/srv/a b'\n");
+        draft.Text.ShouldEndWith("## Other commands from the investigation\n\n> touch '/srv/a b'\n");
         findings["items"][0].GetProperty("needs")[0].GetString().ShouldBe("mount");
         (await tenant.Viewer.Get($"{Runs}/{run}"))["inputs"].GetProperty("rollback").GetString().ShouldBe("rm '/srv/a b'");
     }

@@ -87,7 +87,7 @@ public sealed class OnCallTests : IAsyncLifetime
         var run = new { ticket_id = "INC-1", runbook_id = "rb-change", environment_profile = "dev-flex" };
         var step = (await _tenant.Operator.Post("/api/v1/executions/preview", run))["steps"][0];
         step.GetProperty("reason").GetString()!.ShouldContain("On call for payments: anna until");
-        step.GetProperty("reason").GetString()!.ShouldContain("it cannot be read now (PagerDuty returned HTTP 503)");
+        step.GetProperty("reason").GetString()!.ShouldContain("the schedule is currently unavailable (PagerDuty returned HTTP 503)");
     }
 
     [Fact]

@@ -73,7 +73,7 @@ public sealed class PolicyProposalTests(ApiFixture fixture)
         var same = await tenant.Admin.Post(Path, new { data = (await tenant.Admin.Get("/api/v1/policy"))["data"].GetString(), reason = "r" });
 
         broken.ShouldName("data");
-        broken.Text.ShouldContain("line 6, column 30: requirements[0].when: = has no meaning here; write ==.");
+        broken.Text.ShouldContain("line 6, column 30: requirements[0].when: Unexpected character =; use ==.");
         same.ShouldName("data");
         (await tenant.Admin.Get(Path))["items"].GetArrayLength().ShouldBe(0);
     }
@@ -112,9 +112,9 @@ public sealed class PolicyProposalTests(ApiFixture fixture)
 
         check["problems"].GetArrayLength().ShouldBe(0, check.Text);
         check["doubts"].EnumerateArray().Select(d => $"{d.GetProperty("line")} {d.GetProperty("message").GetString()}").ShouldBe([
-            "7 Requirement payments asks 2 of paymnts, and never (line 8) denies the same changes: nobody will be asked.",
-            "7 Requirement payments: Nobody is in paymnts.",
-            "9 Requirement night: There is no on-call schedule nights.",
+            "7 Requirement payments requires approval by 2 of paymnts, but never (line 8) denies the same changes, so approval is never requested.",
+            "7 Requirement payments: No user has the role or group paymnts.",
+            "9 Requirement night: On-call schedule nights does not exist.",
         ]);
         wrong["problems"][0].GetProperty("message").GetString()!.ShouldContain("environment");
     }

@@ -71,6 +71,6 @@ public sealed class PolicyTrialTests(ApiFixture fixture)
         var answer = await fixture.NewTenant().Admin.Post(Path, new { data = Data + "\nrequirements: [{id: a, when: now.hour = 3, deny: No}]" });
 
         answer.ShouldName("data");
-        answer.Text.ShouldContain("line 6, column 30: requirements[0].when: = has no meaning here; write ==.");
+        answer.Text.ShouldContain("line 6, column 30: requirements[0].when: Unexpected character =; use ==.");
     }
 }

@@ -45,7 +45,7 @@ public sealed class RequirementTests : IAsyncLifetime
         (await Ask(_tenant.Operator, "preview", "FREEZE-1"))["steps"][0].GetProperty("reason").GetString()!.ShouldStartWith("Nothing changes before the audit");
         var refused = await Ask(_tenant.Operator, "", "FREEZE-1");
         refused.ShouldBeProblem(422, "policy_denied");
-        refused["detail"].GetString()!.ShouldContain("A break-glass for the ticket lifts it");
+        refused["detail"].GetString()!.ShouldContain("Break-glass access for the ticket overrides this restriction");
 
         var glass = await _tenant.Admin.Post("/api/v1/break-glass", new { ticket_id = "FREEZE-1", reason = "the shop is down" });
         await _tenant.As("adam", "admin").Post($"/api/v1/break-glass/{glass["break_glass_id"].GetString()}/confirm", new { });
@@ -63,7 +63,7 @@ public sealed class RequirementTests : IAsyncLifetime
         var paying = (await Ask(_tenant.As("paula", "operator", "payments"), "preview", "INC-1"))["steps"][0];
 
         paying.GetProperty("verdict").GetString().ShouldBe("require_approval");
-        paying.GetProperty("reason").GetString()!.ShouldStartWith("Payments never works alone: 2 of approver must agree");
+        paying.GetProperty("reason").GetString()!.ShouldStartWith("Payments never works alone: 2 of approver must approve");
         paying.GetProperty("gate").GetProperty("quorum").GetString().ShouldBe("2 of approver");
     }
 

@@ -60,7 +60,7 @@ public sealed class RunbookTests(ApiFixture fixture)
             }
         );
         refused.ShouldBeProblem(404, "runbook_not_found");
-        refused["detail"].GetString()!.ShouldContain("\"/proc\" may not be writable");
+        refused["detail"].GetString()!.ShouldContain("not allowed to write to \"/proc\"");
         var anew = await tenant.Admin.Put(Path, First, "application/yaml");
         (anew.Status, anew["version"].GetInt32()).ShouldBe((200, 2));
         (

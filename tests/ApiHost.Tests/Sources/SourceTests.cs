@@ -234,7 +234,7 @@ public sealed partial class SourceTests(SourceFixture fixture) : IClassFixture<S
         problem.GetProperty("code").GetString().ShouldBe("commit_invalid");
         problem.GetProperty("files").EnumerateArray()
             .Select(f => $"{f.GetProperty("path")}:{f.GetProperty("line")}:{f.GetProperty("column")} {f.GetProperty("message").GetString()!.Split('.')[0]}")
-            .ShouldBe(["runbooks/orders.yaml:5:37 a token, key or password stands here", "runbooks/playbooks/files/id_web:1:1 a private key stands here"]);
+            .ShouldBe(["runbooks/orders.yaml:5:37 Found a token, key or password", "runbooks/playbooks/files/id_web:1:1 Found a private key"]);
         refused.Text.ShouldNotContain("hunter2");
         (await Ids(tenant)).ShouldBeEmpty();
 

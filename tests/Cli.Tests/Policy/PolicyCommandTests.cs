@@ -14,7 +14,7 @@ public sealed class PolicyCommandTests
 
         (await cli.RunAsync("policy", "check", "data.yaml")).ShouldBe(1);
 
-        cli.Error.ShouldContain("data.yaml:6:30: requirements[0].when: enviroment is no fact of a change. Did you mean environment?");
+        cli.Error.ShouldContain("data.yaml:6:30: requirements[0].when: enviroment is not a known field. Did you mean environment?");
         cli.File("data.yaml", Data);
         (await cli.RunAsync("policy", "check", "data.yaml")).ShouldBe(0);
     }
@@ -29,7 +29,7 @@ public sealed class PolicyCommandTests
 
         (await cli.RunAsync("policy", "test", "cases.yaml", "--data", "data.yaml")).ShouldBe(1);
 
-        cli.Out.ShouldContain("cases.yaml:4: dev-flex: touch x: expected allow, is deny: Agents change nothing (requirement agents in data.yaml, line 6).");
+        cli.Out.ShouldContain("cases.yaml:4: dev-flex: touch x: expected allow, got deny: Agents change nothing (requirement agents in data.yaml, line 6).");
         cli.Out.ShouldEndWith("1 passed, 1 failed\n");
     }
 }

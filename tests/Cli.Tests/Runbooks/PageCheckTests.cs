@@ -28,7 +28,7 @@ public sealed class PageCheckTests : IDisposable
 
         (await cli.RunAsync("runbook", "check", Write("db.md", "# Db\n\n```sh\nPGPASSWORD=hunter2 psql\n```\n"))).ShouldBe(0, cli.Error);
 
-        cli.Out.ShouldContain("db.md: warning: line 4, column 12: a token, key or password stands here.");
+        cli.Out.ShouldContain("db.md: warning: line 4, column 12: Found a token, key or password.");
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class PageCheckTests : IDisposable
 
         (await cli.RunAsync("runbook", "check", Write("a.md", "---\nrunbook:\n  id: rb-a\n---\n# A\n```sh\n# host: x\nls\n```\n"))).ShouldBe(ExitCodes.Failed);
 
-        cli.Out.ShouldContain("a.md:7:1: host is no field of a step. Did you mean hosts?");
+        cli.Out.ShouldContain("a.md:7:1: host is not a step field. Did you mean hosts?");
     }
 
     private string Write(string name, string text)

@@ -142,14 +142,14 @@ public sealed class RunbookCommandTests
     {
         await using var api = (await StandInApi.StartAsync()).On(
             "POST /api/v1/runbooks/validate",
-            """{"valid":false,"problems":[{"line":1,"column":12,"path":"","message":"Here stands a non-breaking space."}]}"""
+            """{"valid":false,"problems":[{"line":1,"column":12,"path":"","message":"The line contains a non-breaking space."}]}"""
         );
         using var cli = new CliRun(api);
         cli.File("x.yaml", "runbook_id:\u00A0rb-x\ntitle: X\n");
 
         (await cli.RunAsync("runbook", "apply", "x.yaml")).ShouldBe(2);
 
-        cli.Error.Trim().ShouldBe("cavra: error: x.yaml:1:12: Here stands a non-breaking space.");
+        cli.Error.Trim().ShouldBe("cavra: error: x.yaml:1:12: The line contains a non-breaking space.");
     }
 
     [Theory]
@@ -187,7 +187,7 @@ public sealed class RunbookCommandTests
     {
         const string Asks = """
             {"problems":[],"steps":[{"gate":{"quorum":"1 of approver","automatic":false},"rules":[
-              {"id":"gate.per-phase","reason":"The phase."},{"id":"gate.below-confidence","reason":"Step 1: confidence 0 is below the threshold 0.95."}]}]}
+              {"id":"gate.per-phase","reason":"The phase."},{"id":"gate.below-confidence","reason":"Step 1 requires approval: confidence 0 is below the threshold 0.95 for auto-approval."}]}]}
             """;
         await using var api = (await StandInApi.StartAsync())
             .On("POST /api/v1/runbooks/validate", """{"valid":true,"problems":[]}""")
@@ -201,7 +201,7 @@ public sealed class RunbookCommandTests
 
         cli.Out.ShouldBe("x.yaml: valid\n");
         cli.Error.ShouldBe("""
-              staging  requires approval (1 of approver): Step 1: confidence 0 is below the threshold 0.95.
+              staging  requires approval (1 of approver): Step 1 requires approval: confidence 0 is below the threshold 0.95 for auto-approval.
                        To change this: set `confidence_score: 0.95` if you are confident that the step is safe.
               prod     denied: Missing for step 1.
 
@@ -287,8 +287,8 @@ public sealed class RunbookCommandTests
 
         (await cli.RunAsync("runbook", "validate", "x.yaml")).ShouldBe(0, cli.Out + cli.Error);
 
-        cli.Out.ShouldContain("x.yaml: warning: line 5, column 40: a token, key or password stands here.");
-        cli.Out.ShouldContain("x.yaml: warning: line 3, column 10: inputs[0]: 'password': Everybody who sees the run sees this value.");
+        cli.Out.ShouldContain("x.yaml: warning: line 5, column 40: Found a token, key or password.");
+        cli.Out.ShouldContain("x.yaml: warning: line 3, column 10: inputs[0]: 'password': Anyone who can view the run can see this value.");
     }
 
     [Fact]
@@ -300,7 +300,7 @@ public sealed class RunbookCommandTests
 
         (await cli.RunAsync("runbook", "validate", "user.yaml")).ShouldBe(1);
 
-        cli.Out.ShouldContain("There is no runbook rb-used: it was not found on the server, "
+        cli.Out.ShouldContain("Runbook rb-used was not found: it was not found on the server, "
             + "in the specified files or in the same directory. Did you mean rb-use?");
     }
 

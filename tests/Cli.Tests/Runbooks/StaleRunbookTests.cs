@@ -19,7 +19,7 @@ public sealed class StaleRunbookTests
                  "runbook":{"environments":["prod"],"steps":[{"hosts":["web-9"],"credentials":[{"id":"cred-b"}]},{"hosts":["{{inputs.server}}"]}]}}
                 """)
             .On("GET /api/v1/host-selection", """{"hosts":["web-1"],"problem":null}""")
-            .On("GET /api/v1/host-selection", """{"hosts":[],"problem":"There is no host web-9."}""");
+            .On("GET /api/v1/host-selection", """{"hosts":[],"problem":"Host web-9 is not in the inventory."}""");
         using var cli = new CliRun(api);
 
         (await cli.RunAsync("runbook", "list", "--stale", "-o", "json")).ShouldBe(0, cli.Error);

@@ -57,7 +57,7 @@ public sealed class RunStartTests
 
         (await cli.RunAsync("run", "start", "rb-x", "--input", "password=Hunter2-plain", "--input", "path=/srv")).ShouldBe(0, cli.Error);
 
-        cli.Error.ShouldContain("input 'password': Everybody who sees the run sees this value.");
+        cli.Error.ShouldContain("input 'password': Anyone who can view the run can see this value.");
         cli.Error.ShouldNotContain("input 'path'");
     }
 

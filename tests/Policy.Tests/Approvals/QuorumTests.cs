@@ -95,7 +95,7 @@ public sealed class QuorumTests
         QuorumJudge.Advances(quorum, [ann], cem, "bob").ShouldBeFalse();
         QuorumJudge.Advances(quorum, [ann], eva, "bob").ShouldBeTrue();
         QuorumJudge.Advances(quorum, [ann], eva, "eva").ShouldBeFalse();
-        QuorumJudge.Progress(quorum, [ann], "bob").ShouldBe("1 of 2: 1 more for 1 of sre and 1 of dba");
+        QuorumJudge.Progress(quorum, [ann], "bob").ShouldBe("1 of 2: 1 more needed for 1 of sre and 1 of dba");
         QuorumJudge.Progress(quorum, [ann, eva], "bob").ShouldContain("is met");
     }
 

@@ -50,10 +50,10 @@ public sealed class HostRulesTests
     [Theory]
     [InlineData("role", "web", null)]
     [InlineData("app.kubernetes.io/name", "web", null)]
-    [InlineData("name", "web", "'name' means the host's name in selectors; take another key")]
-    [InlineData("-x", "web", "a key must be a letter or digit, then letters, digits, . _ - /, at most 64 characters")]
+    [InlineData("name", "web", "'name' is reserved for the host name in selectors; use a different key")]
+    [InlineData("-x", "web", "a key must start with a letter or digit, contain only letters, digits, '.', '_', '-' and '/', and have at most 64 characters")]
     [InlineData("role", "", "a value must have 1 to 256 characters")]
-    [InlineData("role", "a,b", "a value must not hold control characters or , | *")]
+    [InlineData("role", "a,b", "a value must not contain control characters, ',', '|' or '*'")]
     public void Label_Problem(string key, string value, string? problem) => HostRules.LabelProblem(key, value).ShouldBe(problem);
 
     private static InventoryHost With(string field, string text) => new()

@@ -59,23 +59,23 @@ public sealed class HostSelectorTests
     }
 
     [Theory]
-    [InlineData("", "The selector is empty. Name hosts (web-1, web-2), labels (role=web, site=fra) or all.")]
-    [InlineData(" , ", "The selector is empty. Name hosts (web-1, web-2), labels (role=web, site=fra) or all.")]
-    [InlineData("web-1, wbe-2", "There is no host wbe-2. Did you mean web-2?")]
-    [InlineData("somethingelse", "There is no host somethingelse.")]
-    [InlineData("web 1", "'web 1' is neither the name of a host nor a label such as role=web.")]
-    [InlineData("web-9", "Host web-9 belongs to prod, and this run to dev.")]
+    [InlineData("", "The selector is empty. Specify host names (web-1, web-2), labels (role=web, site=fra) or all.")]
+    [InlineData(" , ", "The selector is empty. Specify host names (web-1, web-2), labels (role=web, site=fra) or all.")]
+    [InlineData("web-1, wbe-2", "Host wbe-2 is not in the inventory. Did you mean web-2?")]
+    [InlineData("somethingelse", "Host somethingelse is not in the inventory.")]
+    [InlineData("web 1", "'web 1' is neither a host name nor a label such as role=web.")]
+    [InlineData("web-9", "Host web-9 belongs to prod, but this run is in dev.")]
     [InlineData("web-3", "Host web-3 is no longer listed by its source cmdb.")]
-    [InlineData("web-1, db-1, web-1", "Host web-1 is named twice.")]
-    [InlineData("web-1, site=fra", "'web-1, site=fra' mixes names and labels. Select by one of them.")]
-    [InlineData("wbe*", "No host of dev has a name that begins with 'wbe'.")]
-    [InlineData("role=", "'role=' is no condition on a label such as role=web or site=fra|ams.")]
-    [InlineData("=web", "'=web' is no condition on a label such as role=web or site=fra|ams.")]
-    [InlineData("site=fra||ams", "'site=fra||ams' is no condition on a label such as role=web or site=fra|ams.")]
-    [InlineData("roel=web", "No host of dev has 'roel'. Did you mean role?")]
-    [InlineData("role=wbe", "No host of dev fits 'role=wbe'. Did you mean role=web?")]
-    [InlineData("site=singapore", "No host of dev fits 'site=singapore'. Known values: ams, fra.")]
-    [InlineData("role=db, site=ams", "No host of dev fits all of 'role=db, site=ams', though each label fits some host.")]
+    [InlineData("web-1, db-1, web-1", "Host web-1 is listed twice.")]
+    [InlineData("web-1, site=fra", "'web-1, site=fra' mixes names and labels. Use either names or labels.")]
+    [InlineData("wbe*", "No dev host has a name that starts with 'wbe'.")]
+    [InlineData("role=", "'role=' is not a valid label selector. Use a form such as role=web or site=fra|ams.")]
+    [InlineData("=web", "'=web' is not a valid label selector. Use a form such as role=web or site=fra|ams.")]
+    [InlineData("site=fra||ams", "'site=fra||ams' is not a valid label selector. Use a form such as role=web or site=fra|ams.")]
+    [InlineData("roel=web", "No dev hosts have the label 'roel'. Did you mean role?")]
+    [InlineData("role=wbe", "No dev hosts match 'role=wbe'. Did you mean role=web?")]
+    [InlineData("site=singapore", "No dev hosts match 'site=singapore'. Known values: ams, fra.")]
+    [InlineData("role=db, site=ams", "No dev hosts match all of 'role=db, site=ams', although each label matches at least one host.")]
     public void Selector_ThatFitsNothing_SaysWhyAndWhatIsNear(string selector, string problem)
     {
         var selection = Select(selector);
@@ -87,14 +87,14 @@ public sealed class HostSelectorTests
     [Fact]
     public void EnvironmentWithoutHosts_Select_SaysWhichOnesHaveSome() =>
         HostSelector.Select("all", Inventory, TargetEnvironment.Staging).Problem
-            .ShouldBe("The inventory has no hosts of staging, but 5 of dev and 1 of prod.");
+            .ShouldBe("The inventory has no staging hosts (it has 5 in dev and 1 in prod).");
 
     [Fact]
     public void MoreThanAThousandHosts_Select_SaysHowMany()
     {
         var many = Enumerable.Range(0, 1234).Select(n => Host($"n{n}")).ToDictionary(h => h.Name, StringComparer.Ordinal);
 
-        HostSelector.Select("all", many, TargetEnvironment.Dev).Problem.ShouldBe("The selector fits 1,234 hosts; one step may act on at most 1,000.");
+        HostSelector.Select("all", many, TargetEnvironment.Dev).Problem.ShouldBe("The selector matches 1,234 hosts, but a step can run on at most 1,000.");
         HostSelector.Select("n1*, n99*", many, TargetEnvironment.Dev).Hosts.Length.ShouldBe(345 + 11);
     }
 
@@ -104,7 +104,7 @@ public sealed class HostSelectorTests
     [InlineData("a>b b>c c>b", "The jump hosts of a form a cycle: a -> b -> c -> b.")]
     [InlineData("a>b b>c", "The jump host c of b is not in the inventory.")]
     [InlineData("a>gone gone", "The jump host gone of a is no longer listed by its source cmdb.")]
-    [InlineData("a>prod prod", "The jump host prod of a belongs to prod, and a to dev.")]
+    [InlineData("a>prod prod", "The jump host prod of a belongs to prod, but a belongs to dev.")]
     [InlineData("a>b b>c c>d d>e e>f f>g g>h h>i i>j j", "Host a is behind more than 8 jump hosts.")]
     public void JumpHosts_OnTheWay_MustBeUsable(string hosts, string? problem)
     {

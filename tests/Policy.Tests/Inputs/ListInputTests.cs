@@ -44,14 +44,14 @@ public sealed class ListInputTests
     }
 
     [Theory]
-    [InlineData("[ls, '--file={{inputs.files}}']", "stands alone")]
-    [InlineData("'ls \"{{inputs.files}}\"'\n    shell: true", "outside quotes")]
-    [InlineData("'x={{inputs.files}}; ls $x'\n    shell: true", "between blanks")]
-    [InlineData("[timeout, '{{inputs.files}}', ls]", "name the program")]
-    [InlineData("'timeout {{inputs.files}} ls'\n    shell: true", "name the program")]
-    [InlineData("[sh, -c, '{{inputs.files}}']", "name the program")]
-    [InlineData("[GET, 'https://api-1/x', '{{inputs.files}}']\n    connector: http", "takes no list")]
-    [InlineData("[ls]\n    targets: ['host:{{inputs.files}}']", "stands alone")]
+    [InlineData("[ls, '--file={{inputs.files}}']", "as a whole element")]
+    [InlineData("'ls \"{{inputs.files}}\"'\n    shell: true", "leave it unquoted")]
+    [InlineData("'x={{inputs.files}}; ls $x'\n    shell: true", "surround it with spaces")]
+    [InlineData("[timeout, '{{inputs.files}}', ls]", "select the program")]
+    [InlineData("'timeout {{inputs.files}} ls'\n    shell: true", "select the program")]
+    [InlineData("[sh, -c, '{{inputs.files}}']", "select the program")]
+    [InlineData("[GET, 'https://api-1/x', '{{inputs.files}}']\n    connector: http", "cannot use a list input")]
+    [InlineData("[ls]\n    targets: ['host:{{inputs.files}}']", "as a whole element")]
     public void List_WhereItsItemsCannotStand_IsRefusedWhenStored(string command, string problem) =>
         RunbookLoader.Load(Text(command)).Problems.ShouldHaveSingleItem().Message.ShouldContain(problem);
 

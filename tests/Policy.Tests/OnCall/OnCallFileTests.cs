@@ -9,7 +9,7 @@ public sealed class OnCallFileTests
     private const string PagerDuty = "'pagerduty': 'P1', 'token_file': '/k'";
 
     [Theory]
-    [InlineData(Rotation + ", 'zone': 'Europe/Berln'", "zone 'Europe/Berln' is no IANA time zone. Did you mean Europe/Berlin?")]
+    [InlineData(Rotation + ", 'zone': 'Europe/Berln'", "zone 'Europe/Berln' is not a valid IANA time zone. Did you mean Europe/Berlin?")]
     [InlineData(Rotation + ", 'dais': 7", "unknown field 'dais'. Did you mean 'days'?")]
     [InlineData(Rotation + ", 'days': '7'", "days '7' must be a whole number")]
     [InlineData(Rotation + ", 'tenant': 'u'", "the field 'tenant' appears 2 times")]

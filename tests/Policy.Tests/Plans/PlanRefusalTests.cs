@@ -58,7 +58,7 @@ public sealed class PlanRefusalTests
         PlanCompiler
             .Compile(PlanFixture.Request(EnvironmentProfile.StagingStandard, step: "credentials: [cred-dev]", credentials: Vault))
             .Problems.Single(p => p.Code == "credential_scope")
-            .Detail.ShouldBe("There is no value for staging of cred-dev (it has one for dev): cavra credential put cred-dev --scope staging");
+            .Detail.ShouldBe("No staging value is set for credential cred-dev (set for dev). To set one, run: cavra credential put cred-dev --scope staging");
 
     [Fact]
     public void CredentialWithCapability_Compiled_BindsTheWorkerToIt()

@@ -14,7 +14,7 @@ public sealed class PlaybookLoginTests
         var plan = PlaybookPlan.Of("timeout: 20m", Hosts(takesCertificate: true)).Plan!;
 
         PlannedFields.Shown(plan.Steps[0]).Single(f => f.Name == "login").Value
-            .ShouldStartWith("by certificates that allow every command of deploy on these hosts for the step's time, at most 20m");
+            .ShouldStartWith("with certificates that allow any command as deploy on these hosts for the duration of the step (at most 20m)");
         plan.Requirements.Capabilities.ShouldContain("ansible-certificates");
     }
 
@@ -22,7 +22,7 @@ public sealed class PlaybookLoginTests
     public void LongPlaybook_IsRefusedThere_WithWhatToDoInstead()
     {
         PlaybookPlan.Of("timeout: 2h", Hosts(takesCertificate: true)).Problems.Single().Detail
-            .ShouldContain("give the step a timeout of at most 1h, or web-1 a stored key");
+            .ShouldContain("Set the step's timeout to at most 1h, or use a stored key for web-1");
         PlaybookPlan.Of("timeout: 2h", Hosts(takesCertificate: false)).Problems.ShouldBeEmpty();
     }
 

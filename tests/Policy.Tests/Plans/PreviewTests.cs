@@ -83,18 +83,18 @@ public sealed class PreviewTests
     }
 
     [Theory]
-    [InlineData("{name: X, ask: Look, preview: {command: [ls]}}", "Beside ask there is no preview")]
-    [InlineData("{name: 'What would change: nothing', command: [ls]}", "The names of previews begin with")]
-    [InlineData("{name: X, command: [ls], preview: {command: [ls, '{{steps.a.b}}']}}", "uses inputs and values only")]
+    [InlineData("{name: X, ask: Look, preview: {command: [ls]}}", "preview cannot be used with ask")]
+    [InlineData("{name: 'What would change: nothing', command: [ls]}", "are reserved for previews")]
+    [InlineData("{name: X, command: [ls], preview: {command: [ls, '{{steps.a.b}}']}}", "can use only inputs and values")]
     [InlineData("{name: X, command: [ls], preview: {command: [ls], ignore: ['(']}}", "preview.ignore")]
-    [InlineData("{name: X, connector: sql, command: [mysql://a@b/c, SELECT 1], preview: {command: [mysql://a@b/c, 'SELECT {{steps.a.b}}']}}", "read as SQL")]
-    [InlineData("{name: X, connector: sql, command: [mysql://a@b/c, SELECT 1], rollback: {command: [mysql://a@b/c, 'SELECT {{steps.a.b}}']}}", "read as SQL")]
-    [InlineData("{name: X, connector: sql, command: [mysql://a@b/c, SELECT 1], preview: {command: [--dry-run, mysql://a@b/c, DROP TABLE x]}}", "take back")]
+    [InlineData("{name: X, connector: sql, command: [mysql://a@b/c, SELECT 1], preview: {command: [mysql://a@b/c, 'SELECT {{steps.a.b}}']}}", "interpreted as SQL")]
+    [InlineData("{name: X, connector: sql, command: [mysql://a@b/c, SELECT 1], rollback: {command: [mysql://a@b/c, 'SELECT {{steps.a.b}}']}}", "interpreted as SQL")]
+    [InlineData("{name: X, connector: sql, command: [mysql://a@b/c, SELECT 1], preview: {command: [--dry-run, mysql://a@b/c, DROP TABLE x]}}", "cannot be rolled back")]
     [InlineData("{name: X, connector: sql, command: [postgres://a@b/c, SELECT 1], preview: {command: [--dry-run, postgres://a@b/c, SELECT 1; commit]}}",
         "COMMIT would end the transaction")]
     [InlineData("{name: X, connector: sql, command: [postgres://a@b/c, SELECT 1], preview: {command: [--dry-run, postgres://a@b/c, BEGIN; DELETE FROM x; END;]}}",
         "END would end the transaction")]
-    [InlineData("{name: G, hosts: all, steps: [{name: X, hosts: lb-1, command: [ls], preview: {command: [ls]}}]}", "only steps on its hosts have a preview")]
+    [InlineData("{name: G, hosts: all, steps: [{name: X, hosts: lb-1, command: [ls], preview: {command: [ls]}}]}", "only steps that run on its hosts can have a preview")]
     public void PreviewThatCannotBe_IsRefused(string step, string why) =>
         RunbookLoader.Load($"{{runbook_id: rb-a, title: A, steps: [{{name: A, id: a, command: [ls], outputs: [{{name: b}}]}}, {step}]}}").Problems
             .Select(p => $"{p.Path}: {p.Message}").ShouldContain(p => p.Contains(why, StringComparison.Ordinal));

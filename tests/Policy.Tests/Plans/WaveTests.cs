@@ -79,13 +79,13 @@ public sealed class WaveTests
     {
         var runbook = RunbookSamples.Load("{runbook_id: rb-a, title: T, steps: [{name: A, hosts: role=web, command: [ls], when: \"host.site == 'fra'\"}]}");
         PlanCompiler.Compile(Request(runbook, EnvironmentProfile.DevFlex)).Problems.ShouldHaveSingleItem().Detail
-            .ShouldContain("host.site stands for the host of a group");
+            .ShouldContain("host.site refers to the current host of a rolling update");
     }
 
     [Theory]
     [InlineData("hosts: role=none", "role=none")]
     [InlineData("hosts: web-1", "", "{{host.rack}}", "no label rack")]
-    [InlineData("hosts: web-1", "", "{{host.note}}", "holds blanks")]
+    [InlineData("hosts: web-1", "", "{{host.note}}", "contains spaces")]
     public void Hosts_ThatCannotBeHad_AreNamed(string hosts, string message, string word = "x", string? about = null)
     {
         var runbook = RunbookSamples.Load($"""
@@ -100,14 +100,14 @@ public sealed class WaveTests
     }
 
     [Theory]
-    [InlineData("{name: A, command: [echo, '{{host.name}}']}", "steps[0].command", "has a meaning only in the `steps`")]
-    [InlineData("{name: A, steps: [{name: B, command: [df]}]}", "steps[0]", "needs hosts")]
+    [InlineData("{name: A, command: [echo, '{{host.name}}']}", "steps[0].command", "can only be used in the nested `steps`")]
+    [InlineData("{name: A, steps: [{name: B, command: [df]}]}", "steps[0]", "requires hosts")]
     [InlineData("{name: A, hosts: web, steps: [{name: B, comand: [df]}]}", "steps[0].steps[0]", "")]
     [InlineData("{name: A, hosts: web, steps: [{name: B, hosts: web, command: [echo, '{{inputs.x}}']}]}", "steps[0].steps[0].command", "not declared")]
-    [InlineData("{name: A, hosts: web, command: [df], steps: [{name: B, command: [df]}]}", "steps[0]", "Beside steps there is no command")]
+    [InlineData("{name: A, hosts: web, command: [df], steps: [{name: B, command: [df]}]}", "steps[0]", "command cannot be used with steps")]
     [InlineData(
         "{name: A, hosts: web, steps: [{name: B, id: b, command: [df], outputs: [{name: x}]}]}, {name: C, command: [echo, '{{steps.b.x}}']}",
-        "steps[1].command", "No step before this one has the id b")]
+        "steps[1].command", "No earlier step has the id b")]
     public void WrongGroup_Loaded_SaysWhere(string steps, string path, string message)
     {
         var problems = RunbookLoader.Load($"runbook_id: rb-x\ntitle: T\nsteps: [{steps}]\n").Problems;
@@ -144,7 +144,7 @@ public sealed class WaveTests
         var shown = RepeatedSteps.Together(plan.Steps).ToList();
         shown.Select(s => s.Step.Name).ShouldBe(["Out of the balancer", "Where", "Restart", "Done"]);
         shown[0].Fields.ShouldHaveSingleItem().Value.ShouldBe(
-            "for each of 1000 hosts, with its own values where those of web-1 stand: web-1 to web-1000");
+            "for each of 1000 hosts (the values shown are for web-1): web-1 to web-1000");
         shown[2].Step.Hosts.Length.ShouldBe(1000);
         shown[2].Step.Rollout.ShouldBe(new Rollout(most, 1, atOnce.Contains("canary", StringComparison.Ordinal) ? 1 : 0));
         shown[2].Fields.IsDefaultOrEmpty.ShouldBeTrue();

@@ -73,7 +73,7 @@ public sealed class BecomeTests
     [InlineData("rollback: {command: [id], become: root}, connector: http")]
     public void OnTheWorkersMachine_NobodyBecomesRoot(string fields) =>
         RunbookLoader.Load($"{{runbook_id: rb-a, title: T, steps: [{{name: One, command: [id], {fields}}}]}}").Problems
-            .ShouldContain(p => p.Message.Contains("every step is an ordinary user", StringComparison.Ordinal));
+            .ShouldContain(p => p.Message.Contains("always run as an unprivileged user", StringComparison.Ordinal));
 
     private static PolicyQuestion Restart(EnvironmentProfile profile) =>
         new() { Profile = profile, Command = new StepCommand { Argv = ["systemctl", "restart", "nginx"] }, IsOnHosts = true };

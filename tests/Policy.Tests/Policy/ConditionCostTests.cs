@@ -25,7 +25,7 @@ public sealed class ConditionCostTests
 
         var refusal = PlanCompiler.Compile(request with { Requirements = findings }).Problems[0];
         refusal.Code.ShouldBe("condition_too_costly");
-        refusal.Detail.ShouldStartWith("The condition of requirement sites in policies/data.yaml, line 6 cannot be decided for step 1 (Work)");
+        refusal.Detail.ShouldStartWith("The condition of requirement sites in policies/data.yaml, line 6 cannot be evaluated for step 1 (Work)");
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class ConditionCostTests
         var refusal = PlanCompiler.Compile(request).Problems.ShouldHaveSingleItem();
 
         refusal.Code.ShouldBe("condition_too_costly");
-        refusal.Detail.ShouldContain("step 1 cannot be decided: it exceeds the cost limit of 5,000,000 operations");
+        refusal.Detail.ShouldContain("step 1 cannot be evaluated: it exceeds the cost limit of 5,000,000 operations");
     }
 
     /// <summary>The unmodified library is the oracle for the rewritten loops.</summary>

@@ -19,7 +19,7 @@ public sealed class EarlierPolicyTests
 
         rows.Length.ShouldBeGreaterThan(400);
         // The one intended difference: since bbfbe69c, policy denies network access under prod-critical, whose sandbox never had any.
-        mismatches.OfType<string>().Where(text => !text.Contains("gives no step on the worker the network", StringComparison.Ordinal)).ShouldBeEmpty();
+        mismatches.OfType<string>().Where(text => !text.Contains("does not allow network access for steps on the worker", StringComparison.Ordinal)).ShouldBeEmpty();
 
         string Read(string name) => File.ReadAllText(Repository.File("tests", "Stored", "policies", release, name));
     }

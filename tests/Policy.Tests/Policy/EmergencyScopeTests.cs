@@ -65,9 +65,9 @@ public sealed class EmergencyScopeTests
     [Theory]
     [InlineData("team=payments", "{{host.address}}", null)]
     [InlineData("pay-1", "{{host.address}}", null)]
-    [InlineData("team=web", "{{host.address}}", "none that you may do alone")]
+    [InlineData("team=web", "{{host.address}}", "does not meet the condition for an emergency change")]
     [InlineData("team=payments", "hr-db.example", "covers only steps that act on those hosts")]
-    [InlineData("all", "{{host.address}}", "It changes 4 hosts")]
+    [InlineData("all", "{{host.address}}", "The run changes 4 hosts")]
     public void Group_IsCoveredOnlyWhenItActsOnTheRulesHosts(string hosts, string address, string? problem)
     {
         var compiled = Compile(OwnHosts, $"- {{name: Each, hosts: '{hosts}', steps: [{CreateSqlStep(address)}]}}");

@@ -19,13 +19,13 @@ public sealed class EmergencyTests
     [Theory]
     [InlineData("payments", SessionSource.Person, "INC-1", true, null)]
     [InlineData("platform", SessionSource.Person, "INC-1", true, "You are not on call for payments")]
-    [InlineData("payments", SessionSource.Agent, "INC-1", true, "no program or agent")]
-    [InlineData("payments", SessionSource.Person, "CHG-1", true, "none that you may do alone: ticket.startsWith('INC')")]
+    [InlineData("payments", SessionSource.Agent, "INC-1", true, "Service accounts and AI agents cannot")]
+    [InlineData("payments", SessionSource.Person, "CHG-1", true, "does not meet the condition for an emergency change: ticket.startsWith('INC')")]
     [InlineData("payments", SessionSource.Person, "INC-1", false, "has no rollback")]
     public void ChangeAlone_IsForThoseOnCall_WithinTheirBounds(string schedule, SessionSource kind, string ticket, bool rollback, string? problem)
     {
         var (rule, refused) = Judge(Payments, schedule, kind, ticket, rollback);
-        if (problem is null) rule!.Reason.ShouldStartWith("ann is on call for payments and makes this change alone: the shop is down");
+        if (problem is null) rule!.Reason.ShouldStartWith("ann is on call for payments and is making this emergency change without a second approver: the shop is down");
         else refused!.Detail.ShouldContain(problem);
     }
 

@@ -19,7 +19,7 @@ public sealed class PolicyDataTests : IDisposable
     [InlineData(
         "rules: [{id: a, effect: deny, reason: R., programs: [x]}, {id: a, effect: deny, reason: R., programs: [x]}]",
         "rules[1].id",
-        "given twice"
+        "Duplicate rule ID"
     )]
     [InlineData("rules: [{id: a, effect: deny, reason: R., sql: [drops]}]", "rules[0].sql[0]", "Did you mean drop?")]
     [InlineData("rules: [{id: a, effect: deny, reason: R., programs: [x], profiles: [prod]}]", "rules[0].profiles[0]", "not one of")]
@@ -93,8 +93,8 @@ public sealed class PolicyDataTests : IDisposable
 
     [Theory]
     [InlineData("dmesg -T", "dmesg -T is not on the allow-list of prod-standard. To allow it, add it to `allow` in DATA (line 4).")]
-    [InlineData("systemctl edit x", "What systemctl may do is listed in DATA (line 5).")]
-    [InlineData("awk system()", "What awk may do is listed in DATA (line 6); there it may only read.")]
+    [InlineData("systemctl edit x", "The allowed uses of systemctl are listed in DATA (line 5).")]
+    [InlineData("awk system()", "The allowed uses of awk are listed in DATA (line 6); that entry allows read-only use only.")]
     [InlineData("curl https://api-1/", "add api-1:443 to the step's `network`")]
     [InlineData("reboot", "Never. This is rule a.never in DATA (line 9).")]
     public void Denial_Read_NamesTheFileAndTheLineThatWouldAllowIt(string command, string reason)
@@ -120,8 +120,8 @@ public sealed class PolicyDataTests : IDisposable
     [InlineData("redis-cli -p 26379 config set dir /srv", "redis-cli config set is not on", "subcommands: [config]")]
     [InlineData("curl --request PUT --data {} https://lb-1:8443/servers", "A PUT request to lb-1:8443 is not on", "add lb-1:8443 to the step's `network`")]
     [InlineData("curl -X PURGE https://lb-1:8443/", "A PURGE request to lb-1:8443 is not on", "{programs: [curl], subcommands: [PURGE], profiles: [prod-standard]}")]
-    [InlineData("date -u -s 12:00", "date -u -s is not on", "there it may only read")]
-    [InlineData("dmesg --level err --clear", "dmesg --level err with --clear is not on", "there it may only read")]
+    [InlineData("date -u -s 12:00", "date -u -s is not on", "that entry allows read-only use only")]
+    [InlineData("dmesg --level err --clear", "dmesg --level err with --clear is not on", "that entry allows read-only use only")]
     public void Refusal_Read_NamesWhatIsNotAllowedAndTheLineThatWouldAllowIt(string command, string refused, string line)
     {
         var question = new PolicyQuestion { Profile = EnvironmentProfile.ProdStandard, Command = new StepCommand { Argv = [.. command.Split(' ')] } };
@@ -131,8 +131,8 @@ public sealed class PolicyDataTests : IDisposable
     }
 
     [Theory]
-    [InlineData("redis-cli -p 26379 --scan", false, "redis-cli -p 26379 --scan is not on", "staging-standard and prod-standard allow it")]
-    [InlineData("uptime | wc -l", true, "/bin/sh is not on", "prod-critical runs no scripts: write the command as a list of words")]
+    [InlineData("redis-cli -p 26379 --scan", false, "redis-cli -p 26379 --scan is not on", "It is allowed in staging-standard and prod-standard")]
+    [InlineData("uptime | wc -l", true, "/bin/sh is not on", "prod-critical does not allow scripts. Write the command as a list of arguments")]
     public void AllowedElsewhereAlone_Refused_SaysWhere(string command, bool shell, string refused, string way)
     {
         var step = new StepCommand { Argv = shell ? [command] : [.. command.Split(' ')], Shell = shell };

@@ -61,7 +61,7 @@ public sealed class RequirementHostsTests
 
         var problems = FleetPlans.Compile(request, record: new ChangeAnswer(null, "snow cannot be reached")).Problems;
 
-        if (isDenied) problems.ShouldHaveSingleItem().Detail.ShouldContain("counts as met: snow cannot be reached");
+        if (isDenied) problems.ShouldHaveSingleItem().Detail.ShouldContain("the requirement applies: snow cannot be reached");
         else problems.ShouldBeEmpty();
     }
 

@@ -60,7 +60,7 @@ public sealed class RequirementTests
     {
         var hit = Plan(Payments, "pay-1").Plan!.Steps[1].Decision.Rules.Single(r => r.Id == "requirement.payments");
 
-        hit.Reason.ShouldBe("2 of payments must agree (requirement payments in policies/data.yaml, line 7).");
+        hit.Reason.ShouldBe("2 of payments must approve (requirement payments in policies/data.yaml, line 7).");
     }
 
     [Theory]
@@ -87,7 +87,7 @@ public sealed class RequirementTests
         denied.Code.ShouldBe("policy_denied");
         denied.Detail.ShouldBe(
             "Step 2 (Work) is denied: No changes before the weekend (requirement friday in policies/data.yaml, line 7). "
-                + "Possible again from Sat 2026-12-19 00:00:00 +01:00; a break-glass for the ticket lifts it.");
+                + "Possible again from Sat 2026-12-19 00:00:00 +01:00; break-glass access for the ticket overrides this restriction.");
     }
 
     [Theory]
@@ -115,7 +115,7 @@ public sealed class RequirementTests
         var plan = Plan(Friday, "web-1", at: Three, breakGlass: "bg-7");
 
         plan.Problems.ShouldBeEmpty();
-        plan.Plan!.Steps[1].Decision.Rules.ShouldContain(r => r.Reason.Contains("the break-glass bg-7 is in force", StringComparison.Ordinal));
+        plan.Plan!.Steps[1].Decision.Rules.ShouldContain(r => r.Reason.Contains("break-glass bg-7 is active", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -127,17 +127,17 @@ public sealed class RequirementTests
     [Fact]
     public void ConditionCannotBeDecided_ItCountsAsMet_AndSaysSo() =>
         Plan("- {id: odd, when: 'hosts[7].name == \"x\"', deny: Odd}", "web-1").Problems.Single().Detail
-            .ShouldContain("Its condition cannot be decided, so it counts as met");
+            .ShouldContain("The condition cannot be evaluated, so the requirement applies");
 
     [Theory]
     [InlineData("when: enviroment == 'prod', deny: R.", "requirements[0].when", "Did you mean environment?")]
     [InlineData("when: requester.kin == 'agent', deny: R.", "requirements[0].when", "Did you mean kind?")]
     [InlineData("when: now.hour = 3, deny: R.", "requirements[0].when", "write ==")]
     [InlineData("when: 'true', deny: R., zone: Europe/Berln", "requirements[0].zone", "Did you mean Europe/Berlin?")]
-    [InlineData("when: 'true', approval: two of payments", "requirements[0].approval", "not a number of people")]
-    [InlineData("when: 'true'", "requirements[0]", "either approval")]
-    [InlineData("when: 'true', deny: R., approval: 1 of sre", "requirements[0]", "either approval")]
-    [InlineData("when: 'true', approval: 1 of sre, except: break_glass", "requirements[0].except", "Only a denial")]
+    [InlineData("when: 'true', approval: two of payments", "requirements[0].approval", "not a valid number of approvers")]
+    [InlineData("when: 'true'", "requirements[0]", "exactly one of approval")]
+    [InlineData("when: 'true', deny: R., approval: 1 of sre", "requirements[0]", "exactly one of approval")]
+    [InlineData("when: 'true', approval: 1 of sre, except: break_glass", "requirements[0].except", "only allowed together with deny")]
     public void RequirementCannotBeJudged_FileIsRefusedWithItsPlace(string fields, string path, string message)
     {
         PolicyData.Load(Data($"- {{id: a, {fields}}}"), out var problems).ShouldBeNull();

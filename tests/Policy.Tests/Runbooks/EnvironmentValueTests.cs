@@ -69,11 +69,11 @@ public sealed class EnvironmentValueTests
     }
 
     [Theory]
-    [InlineData("values: {api: {dev: x}}", "x", "values.api", "no value for staging")]
-    [InlineData("values: {api: \"{{inputs.a}}\"}", "x", "values.api", "cannot hold templates")]
+    [InlineData("values: {api: {dev: x}}", "x", "values.api", "No value is set for staging")]
+    [InlineData("values: {api: \"{{inputs.a}}\"}", "x", "values.api", "cannot contain templates")]
     [InlineData("values: {api: x}", "{{values.apis}}", "steps[0].command", "Did you mean api?")]
     [InlineData("values: {api: {test: x}}", "x", "values.api.test", "")]
-    [InlineData("inputs: [{name: values_api}]\nvalues: {api: x}", "x", "values.api", "An input has the name")]
+    [InlineData("inputs: [{name: values_api}]\nvalues: {api: x}", "x", "values.api", "conflicts with this value")]
     public void WrongValue_Loaded_SaysWhere(string head, string word, string path, string message)
     {
         var problems = RunbookLoader.Load($"""

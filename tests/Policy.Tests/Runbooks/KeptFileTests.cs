@@ -49,7 +49,7 @@ public sealed class KeptFileTests
         var problem = RunbookLoader.Load(text).Problems.ShouldHaveSingleItem();
 
         problem.Path.ShouldBe("steps[0].keep[0]");
-        problem.Message.ShouldContain("a path in the step's folder");
+        problem.Message.ShouldContain("a path in the step's working directory");
     }
 
     [Theory]

@@ -99,17 +99,17 @@ public sealed class ManualStepTests
     }
 
     [Theory]
-    [InlineData("{name: A, ask: Look, command: [df]}", "Beside ask there is no command")]
-    [InlineData("{name: A, ask: Look, rollback: {command: [df]}}", "What a person did, a person undoes")]
-    [InlineData("{name: A, command: [df], rollback: {ask: Look}}", "A command is undone by a command")]
-    [InlineData("{name: A, ask: Look, rollback: {ask: Look, command: [df]}}", "Beside ask there is no command")]
-    [InlineData("{name: A, ask: Look, rollback: {ask: 'Look at {{steps.b.x}}'}}", "No step before this one has the id b")]
-    [InlineData("{name: A, command: [df], answers: [yes]}", "The field answers belongs to ask")]
+    [InlineData("{name: A, ask: Look, command: [df]}", "command cannot be used with ask")]
+    [InlineData("{name: A, ask: Look, rollback: {command: [df]}}", "The rollback of a manual step must also be manual")]
+    [InlineData("{name: A, command: [df], rollback: {ask: Look}}", "The rollback of a command step must be a command")]
+    [InlineData("{name: A, ask: Look, rollback: {ask: Look, command: [df]}}", "command cannot be used with ask")]
+    [InlineData("{name: A, ask: Look, rollback: {ask: 'Look at {{steps.b.x}}'}}", "No earlier step has the id b")]
+    [InlineData("{name: A, command: [df], answers: [yes]}", "The field answers requires ask")]
     [InlineData("{name: A, id: a, ask: Look}, {name: B, command: [echo, '{{steps.a.host}}']}", "Step a has no output host")]
-    [InlineData("{name: A, ask: 'Look at {{steps.b.x}}'}", "No step before this one has the id b")]
+    [InlineData("{name: A, ask: 'Look at {{steps.b.x}}'}", "No earlier step has the id b")]
     [InlineData("{name: A, hosts: web, steps: [{name: B, ask: Look}]}", "Unknown field ask")]
-    [InlineData("{name: A, id: a, command: [df], outputs: [{name: x, type: integer}]}", "Only the answer of a person has this")]
-    [InlineData("{name: A, id: a, ask: Look, outputs: [{name: x, file: y}]}", "has no such place")]
+    [InlineData("{name: A, id: a, command: [df], outputs: [{name: x, type: integer}]}", "This field is only allowed in the outputs of a manual step")]
+    [InlineData("{name: A, id: a, ask: Look, outputs: [{name: x, file: y}]}", "not allowed in the outputs of a manual step")]
     [InlineData("{name: A, ask: Look, outputs: [{name: x}]}", "needs an id")]
     public void WrongQuestion_Loaded_SaysWhatIsWrong(string steps, string message) =>
         RunbookLoader.Load($"runbook_id: rb-x\ntitle: T\nsteps: [{steps}]\n").Problems

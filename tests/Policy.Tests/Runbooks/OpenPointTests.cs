@@ -19,8 +19,8 @@ public sealed class OpenPointTests
     public void OpenPoint_OfTheRunbookOrAStep_IsRefusedWithItsLine() =>
         RunbookLoader.Load(Yaml).Problems.Select(p => $"{p.Code} {p.Line} {p.Path}: {p.Message}").ShouldBe(
         [
-            "open_point 4 open_points[0]: Still open: strategy: node-first (job.yaml:9): write one script. When that is settled, delete this point.",
-            "open_point 7 steps[0].open_points[0]: Still open: the module template (site.yml:4). When that is settled, delete this point.",
+            "open_point 4 open_points[0]: Unresolved: strategy: node-first (job.yaml:9): write one script. Resolve this item, then delete it.",
+            "open_point 7 steps[0].open_points[0]: Unresolved: the module template (site.yml:4). Resolve this item, then delete it.",
         ]);
 
     [Fact]

@@ -83,23 +83,23 @@ public sealed class RunbookLoaderTests
     [InlineData("blast_radius: hihg", "steps[0].blast_radius", "Did you mean high?")]
     [InlineData("retry: {max_attempts: -1}", "steps[0].retry.max_attempts", "between 0 and 10")]
     [InlineData("expect: {exit_code: 256}", "steps[0].expect.exit_code", "between 0 and 255")]
-    [InlineData("expect: {stdout_matches: \"(\"}", "steps[0].expect.stdout_matches", "Not a usable expression")]
+    [InlineData("expect: {stdout_matches: \"(\"}", "steps[0].expect.stdout_matches", "Invalid regular expression")]
     [InlineData("expect: {stdout_matches: \"(?=x)\"}", "steps[0].expect.stdout_matches", "not supported")]
     [InlineData("credentials: [{id: c, ttl: 6m}]", "steps[0].credentials[0].ttl", "between 1s and 5m")]
-    [InlineData("credentials: [{id: c, env: LD_PRELOAD}]", "steps[0].credentials[0].env", "may not be set")]
+    [InlineData("credentials: [{id: c, env: LD_PRELOAD}]", "steps[0].credentials[0].env", "cannot be set")]
     [InlineData("credentials: [c, c]", "steps[0].credentials[1]", "listed twice")]
-    [InlineData("on_failure: rollback", "steps[0].on_failure", "needs a rollback")]
-    [InlineData("requires_rollback: true", "steps[0].requires_rollback", "needs one")]
+    [InlineData("on_failure: rollback", "steps[0].on_failure", "requires a rollback")]
+    [InlineData("requires_rollback: true", "steps[0].requires_rollback", "must define a rollback")]
     [InlineData("irreversible: true\nrollback: {command: [ls]}", "steps[0].irreversible", "cannot have a rollback")]
-    [InlineData("approval: {quorum: two of approver}", "steps[0].approval.quorum", "not a number of people")]
+    [InlineData("approval: {quorum: two of approver}", "steps[0].approval.quorum", "not a valid number of approvers")]
     [InlineData("approval: {}", "steps[0].approval.quorum", "required")]
     [InlineData("writable: [srv]", "steps[0].writable[0]", "absolute path")]
-    [InlineData("writable: [/]", "steps[0].writable[0]", "may not be writable")]
-    [InlineData("writable: [/tmp/]", "steps[0].writable[0]", "may not be writable")]
-    [InlineData("writable: [/srv/../etc]", "steps[0].writable[0]", ".. parts")]
+    [InlineData("writable: [/]", "steps[0].writable[0]", "not allowed to write")]
+    [InlineData("writable: [/tmp/]", "steps[0].writable[0]", "not allowed to write")]
+    [InlineData("writable: [/srv/../etc]", "steps[0].writable[0]", ".. segments")]
     [InlineData("network: [db-1]", "steps[0].network[0]", "host:port")]
     [InlineData("network: [\"db-1:0\"]", "steps[0].network[0]", "host:port")]
-    [InlineData("action_budget: {per: 1h, max: 3}", "steps[0].action_budget", "needs targets")]
+    [InlineData("action_budget: {per: 1h, max: 3}", "steps[0].action_budget", "requires targets")]
     [InlineData("targets: [\"host:{{inputs.hots}}\"]", "steps[0].targets[0]", "not declared")]
     public void BadStepField_Loaded_IsReportedAtItsPlace(string lines, string path, string message)
     {
@@ -110,34 +110,34 @@ public sealed class RunbookLoaderTests
     }
 
     [Theory]
-    [InlineData("echo hello", "", "list of words")]
-    [InlineData("[echo, hello]", "shell: true", "one text, not a list")]
+    [InlineData("echo hello", "", "list of arguments")]
+    [InlineData("[echo, hello]", "shell: true", "a string, not a list")]
     [InlineData("[]", "", "at least 1 entry")]
     [InlineData("[\"\"]", "", "name is empty")]
     [InlineData("[echo, [x]]", "", "Must be text")]
     [InlineData("[echo, null]", "", "Must be text")]
     [InlineData("[echo, \"{{inputs.nope}}\"]", "", "not declared")]
-    [InlineData("[echo, \"{{input.path}}\"]", "", "not a template")]
-    [InlineData("[echo, \"{{inputs.path\"]", "", "not a template")]
+    [InlineData("[echo, \"{{input.path}}\"]", "", "not a valid template")]
+    [InlineData("[echo, \"{{inputs.path\"]", "", "not a valid template")]
     [InlineData("[echo, \"a\\0b\"]", "", "NUL")]
     [InlineData("[\"{{inputs.path}}\"]", "", "cannot come from an input")]
     [InlineData("[env, -S, \"echo {{inputs.path}}\"]", "", "as code")]
-    [InlineData("[sh, -c, \"{{inputs.path}}\"]", "", "name the program")]
+    [InlineData("[sh, -c, \"{{inputs.path}}\"]", "", "select the program")]
     [InlineData("[sh, -c, \"echo `{{inputs.path}}`\"]", "", "as code")]
-    [InlineData("[timeout, 5, \"{{inputs.path}}\"]", "", "name the program")]
+    [InlineData("[timeout, 5, \"{{inputs.path}}\"]", "", "select the program")]
     [InlineData("[python3, -c, \"print({{inputs.path}})\"]", "", "sys.argv[1]")]
-    [InlineData("[psql, -c, \"select {{inputs.path}}\"]", "", "between the quotes")]
+    [InlineData("[psql, -c, \"select {{inputs.path}}\"]", "", "inside a string literal")]
     [InlineData("[awk, \"$1 > {{inputs.path}}\"]", "", "-v")]
     [InlineData("\"python3 -c \\\"print({{inputs.path}})\\\"\"", "shell: true", "as code")]
-    [InlineData("\"echo '{{inputs.path}}'\"", "shell: true", "one word of data")]
+    [InlineData("\"echo '{{inputs.path}}'\"", "shell: true", "cannot be quoted safely")]
     [InlineData("\"echo $(( {{inputs.path}} ))\"", "shell: true", "type: integer")]
-    [InlineData("\"echo `ls {{inputs.path}}`\"", "shell: true", "one word of data")]
+    [InlineData("\"echo `ls {{inputs.path}}`\"", "shell: true", "cannot be quoted safely")]
     public void BadCommand_Loaded_IsRefused(string command, string lines, string message) =>
         Problem(RunbookSamples.WithStep(lines, command, "inputs: [{name: path}]")).Message.ShouldContain(message);
 
     [Theory]
     [InlineData("inputs: [{name: a}, {name: a}]", "inputs[1].name", "declared twice")]
-    [InlineData("inputs: [{name: a, pattern: \"[\"}]", "inputs[0].pattern", "Not a usable expression")]
+    [InlineData("inputs: [{name: a, pattern: \"[\"}]", "inputs[0].pattern", "Invalid regular expression")]
     [InlineData("inputs: [{name: a, type: integer, default: x}]", "inputs[0].default", "whole number")]
     [InlineData("inputs: [{name: a, type: text}]", "inputs[0].type", "not one of")]
     [InlineData("match: {}", "match", "ticket_prefix or service")]
@@ -220,7 +220,7 @@ public sealed class RunbookLoaderTests
         var text = new StringBuilder("a0: &a0 [x, x, x, x, x, x, x, x, x, x]\n");
         for (var i = 1; i < 9; i++)
             text.Append($"a{i}: &a{i} [{string.Join(", ", Enumerable.Repeat("*a" + (i - 1), 10))}]\n");
-        RunbookLoader.Load(text.ToString()).Problems.ShouldHaveSingleItem().Message.ShouldContain("aliases counted as copies");
+        RunbookLoader.Load(text.ToString()).Problems.ShouldHaveSingleItem().Message.ShouldContain("after aliases are expanded");
     }
 
     [Fact]

@@ -45,8 +45,8 @@ public class ScheduleRulesTests
     [InlineData("europe/berlin", "Did you mean Europe/Berlin?")]
     [InlineData("Berlin", "Did you mean Europe/Berlin?")]
     [InlineData("New York", "Did you mean America/New_York?")]
-    [InlineData("../../etc/passwd", "is no IANA time zone")]
-    [InlineData("right/Europe/Berlin", "is no IANA time zone")]
+    [InlineData("../../etc/passwd", "is not a valid IANA time zone")]
+    [InlineData("right/Europe/Berlin", "is not a valid IANA time zone")]
     [InlineData("", "must be an IANA time zone")]
     public void UnknownZone_IsRefused_AndTheNearestIsNamed(string zone, string problem) =>
         Problem(Rule("0 3 * * *") with { TimeZone = zone }).ShouldStartWithField("time_zone", problem);

@@ -29,7 +29,7 @@ public sealed class CallTests
     [InlineData("[\"postgresql://db-1/shop\"]", "statement")]
     [InlineData("[--force, \"postgresql://db-1/shop\", SELECT 1]", "--force")]
     [InlineData("[\"postgresql://db-1/shop\", \"SELECT '{{inputs.name}}'\"]", "$1")]
-    [InlineData("[\"postgresql://db-1/shop?sslmod=require\", SELECT 1]", "sslmod in the address has no effect here; these have: sslmode")]
+    [InlineData("[\"postgresql://db-1/shop?sslmod=require\", SELECT 1]", "sslmod is not supported. Supported parameters: sslmode")]
     [InlineData("[\"postgresql://db-1/shop?sslmode=full\", SELECT 1]", "is not allow, disable, prefer, require, verify-ca, verify-full")]
     [InlineData("[\"postgresql://db-1/shop?sslmode=require&sslmode=disable\", SELECT 1]", "twice")]
     [InlineData("[\"postgresql://db-1/shop?sslrootcert=/ca.pem\", SELECT 1]", "sslmode=verify-full")]
@@ -60,7 +60,7 @@ public sealed class CallTests
     [InlineData("[tools, close, --definition, x]", "https")]
     [InlineData("[\"https://tools/mcp\", close]", "cavra runbook tools")]
     [InlineData("[\"https://tools/mcp\", close, --definition, \"sha256:0\"]", "64 hex")]
-    [InlineData("[\"https://tools/mcp\", \"{{inputs.name}}\", --definition, \"sha256:0\"]", "not by an input")]
+    [InlineData("[\"https://tools/mcp\", \"{{inputs.name}}\", --definition, \"sha256:0\"]", "cannot come from an input")]
     [InlineData("[\"https://tools/mcp\", close, --force, x]", "--force")]
     public void Mcp_WrittenWrongly_SaysWhatToWrite(string command, string expected) => Problem("mcp", command).ShouldContain(expected);
 
@@ -152,7 +152,7 @@ public sealed class CallTests
     [InlineData("mcp", $"[\"https://tools/a/./mcp\", close, --definition, \"{Definition}\"]")]
     [InlineData("sql", "[\"postgresql://db-1/a/../b\", SELECT 1]")]
     public void Address_WithADotAsSegment_IsRefusedWhenStored(string connector, string command) =>
-        Problem(connector, command).ShouldContain("another folder");
+        Problem(connector, command).ShouldContain("a different path");
 
     private static void Refused(string connector, string command, string value)
     {

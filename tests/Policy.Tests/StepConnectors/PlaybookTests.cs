@@ -21,18 +21,18 @@ public sealed class PlaybookTests
     };
 
     [Theory]
-    [InlineData("site.yml --limit web-1", "that is what hosts of the step say")]
-    [InlineData("site.yml -f 5", "rollout with at_once")]
-    [InlineData("site.yml --become", "become of the step says")]
-    [InlineData("site.yml -u root", "accounts and credentials of the hosts")]
-    [InlineData("site.yml --ssh-common-args x", "--ssh-common-args is none of --tags")]
-    [InlineData("../site.yml", "'../site.yml' is no playbook of the step's folder")]
-    [InlineData("/etc/site.yml", "is no playbook")]
+    [InlineData("site.yml --limit web-1", "Use hosts instead")]
+    [InlineData("site.yml -f 5", "rollout.at_once")]
+    [InlineData("site.yml --become", "Use become instead")]
+    [InlineData("site.yml -u root", "users and credentials of the inventory hosts")]
+    [InlineData("site.yml --ssh-common-args x", "--ssh-common-args is not a supported option. Supported options: --tags")]
+    [InlineData("../site.yml", "'../site.yml' is not a playbook in the step's folder")]
+    [InlineData("/etc/site.yml", "is not a playbook")]
     [InlineData("site.yml --tags", "--tags needs a value")]
-    [InlineData("--tags x", "The command is a playbook")]
-    [InlineData("site.yml -e x", "neither NAME=TEXT nor an object of JSON nor @FILE")]
-    [InlineData("site.yml -e {a", "no object of JSON")]
-    [InlineData("site.yml -e @/etc/passwd", "no file of the step's folder")]
+    [InlineData("--tags x", "The command must be a playbook")]
+    [InlineData("site.yml -e x", "must be NAME=TEXT, a JSON object or @FILE")]
+    [InlineData("site.yml -e {a", "not a valid JSON object")]
+    [InlineData("site.yml -e @/etc/passwd", "not a file in the step's folder")]
     public void CommandThatIsNone_IsRefusedInWords(string command, string why)
     {
         PlaybookCall.Read(command.Split(' '), out var problem).ShouldBeNull();
@@ -83,11 +83,11 @@ public sealed class PlaybookTests
     }
 
     [Theory]
-    [InlineData("connector: ansible\n    hosts: all\n    command: [site.yml]", "needs folder")]
-    [InlineData("folder: x\n    command: [\"true\"]", "takes no folder")]
-    [InlineData("connector: ansible\n    folder: /etc\n    hosts: all\n    command: [site.yml]", "a path that begins at the runbook")]
+    [InlineData("connector: ansible\n    hosts: all\n    command: [site.yml]", "requires folder")]
+    [InlineData("folder: x\n    command: [\"true\"]", "does not support folder")]
+    [InlineData("connector: ansible\n    folder: /etc\n    hosts: all\n    command: [site.yml]", "a path relative to the runbook")]
     [InlineData("connector: ansible\n    folder: x\n    command: [site.yml]", "needs hosts")]
-    [InlineData("connector: ansible\n    folder: x\n    hosts: all\n    command: [site.yml, -e, a=1 b=2]", "an -e of its own")]
+    [InlineData("connector: ansible\n    folder: x\n    hosts: all\n    command: [site.yml, -e, a=1 b=2]", "a separate -e")]
     [InlineData("hosts: all\n    command: [ls]\n    id: a\n    outputs: [{name: b}]\n  - name: Y\n    connector: ansible\n    folder: x\n    hosts: all\n"
         + "    command: [site.yml, --tags, '{{steps.a.b}}']", "such as -e b={{steps.a.b}}")]
     public void StepThatCannotBe_IsRefusedWhenItIsStored(string step, string why) =>

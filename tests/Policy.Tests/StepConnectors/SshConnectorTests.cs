@@ -67,7 +67,7 @@ public sealed class SshConnectorTests
     [InlineData(
         "@ WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED! @\nSHA256:abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQ.",
         StepReason.HostKeyChanged,
-        "SHA256:abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQ, and the inventory has SHA256:"
+        "SHA256:abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQ, but the inventory has SHA256:"
     )]
     public void Client_ThatNeverReachedTheShell_SaysWhy(string said, StepReason reason, string detail)
     {
@@ -139,7 +139,7 @@ public sealed class SshConnectorTests
     [InlineData("restart nginx", null)]
     [InlineData("restart nginx.service", null)]
     [InlineData("restart nginx mysql", "mysql")]
-    [InlineData("restart", "needs the name")]
+    [InlineData("restart", "requires a unit name")]
     [InlineData("stop nginx*", "nginx*")]
     [InlineData("-H other status", "-H")]
     [InlineData("--root=/x status", "--root=/x")]

@@ -26,7 +26,7 @@ public sealed class StepOutputReaderTests
     [InlineData("{}", "/items", null, "has no /items")]
     [InlineData("[1]", "/1", null, "has no /1")]
     [InlineData("not json", "/a", null, "not a JSON document")]
-    [InlineData("pid=", null, @"pid=\d", "nothing fits")]
+    [InlineData("pid=", null, @"pid=\d", "did not match")]
     [InlineData("a\0b", null, null, "NUL")]
     public void Value_ThatIsNotThere_SaysWhy(string text, string? json, string? pattern, string says)
     {

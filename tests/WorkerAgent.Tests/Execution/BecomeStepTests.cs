@@ -177,7 +177,7 @@ public sealed class BecomeStepTests(SandboxFixture sandbox, BecomeStepTests.Mach
         var (end, _) = await Run("doas", ["sh", "-c", "echo begun; exec sleep 6133"], atFirstOutput: stop.CancelAsync, cancellationToken: stop.Token);
 
         (end.Outcome, end.Reason).ShouldBe((StepOutcome.Unknown, StepReason.Cancelled), end.Detail);
-        end.Detail.ShouldNotBeNull().ShouldContain("may still run, as root");
+        end.Detail.ShouldNotBeNull().ShouldContain("may still be running as root");
         (await Left("doas", "6133")).ShouldBe("1");
     }
 

@@ -111,7 +111,7 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
 
             (end.Outcome, end.Reason).ShouldBe((StepOutcome.NotRun, StepReason.Unreachable), end.Detail);
             end.Detail.ShouldNotBeNull().ShouldContain("Permission denied");
-            end.Detail.ShouldContain("It took no certificate");
+            end.Detail.ShouldContain("The host did not accept the certificate");
         }
 
         (await Run("strict", ["echo ran"])).Output.ShouldBe("ran\n");
@@ -123,7 +123,7 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
         var (end, output) = await Run("open", ["touch /tmp/ran"], change: c => c with { Command = ApprovedScript.Launcher("true") });
 
         (end.Outcome, end.Reason, output).ShouldBe((StepOutcome.NotRun, StepReason.DigestMismatch, ""), end.Detail);
-        end.Detail.ShouldNotBeNull().ShouldEndWith("open: refused the script: the certificate allows only the one that was approved. Nothing was run there");
+        end.Detail.ShouldNotBeNull().ShouldEndWith("open: rejected the script because the certificate allows only the approved script. Nothing was run on the host");
         (await machines.Hosts.Run("open", "ls /tmp/ran")).ExitCode.ShouldNotBe(0);
     }
 

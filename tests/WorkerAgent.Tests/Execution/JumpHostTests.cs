@@ -72,7 +72,7 @@ public sealed class JumpHostTests(SandboxFixture sandbox, JumpHostTests.Machines
         var end = await Run(sandbox.Executor(), [machines.Inner with { Jump = other }], sandbox.NewWorkFolder());
 
         end.Reason.ShouldBe(StepReason.HostKeyChanged, end.Detail);
-        end.Detail.ShouldNotBeNull().ShouldContain("busy showed another host key");
+        end.Detail.ShouldNotBeNull().ShouldContain("busy presented an unexpected host key");
     }
 
     [SshHostsFact]

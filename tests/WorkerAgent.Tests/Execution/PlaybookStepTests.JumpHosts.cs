@@ -67,7 +67,7 @@ public sealed partial class PlaybookStepTests
 
         var refused = GetResult(said, "web-1");
         (refused.Outcome, refused.Reason).ShouldBe((StepOutcome.NotRun, StepReason.HostKeyChanged), refused.Detail);
-        refused.Detail.ShouldStartWith("other showed another host key");
+        refused.Detail.ShouldStartWith("other presented an unexpected host key");
         GetResult(said, "web-2").State.ShouldBe(StepState.Succeeded);
     }
 

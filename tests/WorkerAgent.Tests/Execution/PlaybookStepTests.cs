@@ -143,7 +143,7 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
     [InlineData("- hosts: [", "site.yml", "site.yml:2:1: did not find expected node content")]
     [InlineData("- hosts: all\n  tasks: [{nosuch: {}}]", "site.yml", "site.yml:2:11: couldn't resolve module/action 'nosuch'")]
     [InlineData("- hosts: all", "other.yml", "other.yml")]
-    [InlineData("- hosts: db\n  tasks: [{ping: }]", "site.yml", "no play of site.yml is for web-1: its groups are web, site_fra")]
+    [InlineData("- hosts: db\n  tasks: [{ping: }]", "site.yml", "no play in site.yml matches web-1: its groups are web, site_fra")]
     [InlineData("- hosts: all\n  vars: {x: !vault '$ANSIBLE_VAULT;1.1;AES256\n\n    3061'}\n  tasks: [{debug: {var: x}}]", "site.yml", "--vault-password-file /run/cavra/credentials/ID")]
     public async Task PlaybookThatCannotRun_ChangesNothing_AndSaysWhy(string play, string name, string why)
     {

@@ -9,15 +9,15 @@ namespace Cavra.Actors.CommandAnalysis.Code;
 /// </summary>
 internal static class Interpreters
 {
-    private const string Positional = "give it as an argument behind the code, [{1}, ..., \"{0}\"], and read it there from the arguments";
-    private const string Quoted = "put it between the quotes of a text in that code, '{0}'";
-    private const string ShellWords = "write it as a word of its own in that text, outside comments, here-documents and arithmetic";
+    private const string Positional = "pass it as an argument after the code, [{1}, ..., \"{0}\"], and read it from the argument list";
+    private const string Quoted = "put it inside a string literal in that code, '{0}'";
+    private const string ShellWords = "use it as a separate word in the script, outside comments, here-documents and arithmetic";
 
-    private static readonly Interpreter Posix = new(Shell, "write [{1}, -c, 'echo \"$1\"', {1}, \"{0}\"], or {0} as a word of its own in that text",
+    private static readonly Interpreter Posix = new(Shell, "write [{1}, -c, 'echo \"$1\"', {1}, \"{0}\"], or {0} as a separate word in the script",
         Code: "c", CodeIsFlag: true, Values: "oO", ValueOptions: ["--rcfile", "--init-file"],
         EndsAtOperand: true, ReadsInput: true);
 
-    private static readonly Interpreter OtherShell = new(Other, "use sh, or give it as an argument behind the code", Code: "cC",
+    private static readonly Interpreter OtherShell = new(Other, "use sh, or pass it as an argument after the code", Code: "cC",
         CodeOptions: ["--command", "--init-command"], EndsAtOperand: true, ReadsInput: true);
 
     private static readonly Interpreter Perl = new(Other, "write [{1}, -e, 'print $ARGV[0]', --, \"{0}\"]", Code: "eEMm", Values: "Ix",
@@ -30,7 +30,7 @@ internal static class Interpreters
         Files: "fE", Values: "vFWil", ValueOptions: ["--assign", "--field-separator", "--include", "--load"], Operands: CodeOperands.First,
         EndsAtOperand: true);
 
-    private static readonly Interpreter SedRow = new(Sed, "put it into the replacement of s/pattern/{0}/", Code: "e",
+    private static readonly Interpreter SedRow = new(Sed, "put it in the replacement part of s/pattern/{0}/", Code: "e",
         CodeOptions: ["--expression"], Files: "f", Values: "l", Attached: "i", ValueOptions: ["--line-length"], Operands: CodeOperands.First);
 
     private static readonly Interpreter MySql = new(BackslashSql, Quoted, Code: "e", CodeOptions: ["--execute", "--init-command"], Values: "DhPSu",
@@ -73,8 +73,8 @@ internal static class Interpreters
         ("ssh slogin autossh dbclient", SshRow),
         ("flock", new(Shell, ShellWords, Custom: CommandLines.OfFlock)),
         ("watch", new(Shell, ShellWords, Custom: CommandLines.OfWatch)),
-        ("parallel", new(Shell, "give it behind :::", Custom: CommandLines.OfParallel)),
-        ("env", new(Other, "give the command as words of its own instead of one text", Code: "S", CodeOptions: ["--split-string"], Values: "uC",
+        ("parallel", new(Shell, "pass it after :::", Custom: CommandLines.OfParallel)),
+        ("env", new(Other, "pass the command as separate arguments, not one string", Code: "S", CodeOptions: ["--split-string"], Values: "uC",
             EndsAtOperand: true)),
         ("alias let", Everything),
 
@@ -97,7 +97,7 @@ internal static class Interpreters
         ("erl", new(Other, Positional, CodeOptions: ["-eval"])),
         ("groovy", new(Other, Positional, Code: "e", EndsAtOperand: true)),
         ("tclsh", new(Other, Positional, EndsAtOperand: true, ReadsInput: true)),
-        ("expect", new(Other, "write a file and read [lindex $argv 0] there", Code: "c", Files: "f", EndsAtOperand: true, ReadsInput: true)),
+        ("expect", new(Other, "use a script file that reads [lindex $argv 0]", Code: "c", Files: "f", EndsAtOperand: true, ReadsInput: true)),
         ("awk gawk mawk nawk original-awk", Awk),
         ("sed gsed", SedRow),
         ("jq gojq jaq", JqRow),
@@ -122,9 +122,9 @@ internal static class Interpreters
         ("sqlcmd", new(Other, "sqlcmd expands $(name) and runs lines that start with !!", Code: "Qqv", Values: "SUPdio")),
         ("usql", new(Other, Positional, Code: "c")),
         ("influx", new(Other, Positional, CodeOptions: ["-execute", "--execute"])),
-        ("mongosh", new(Other, "set a variable with env and read process.env there", CodeOptions: ["--eval"])),
+        ("mongosh", new(Other, "set a variable with env and read it from process.env", CodeOptions: ["--eval"])),
         ("mongo", new(Other, "", CodeOptions: ["--eval"])),
-        ("redis-cli", new(Other, "give it as an argument behind the number of keys and read ARGV[1]", Values: "hpasnrid", CodeAfter: "eval",
+        ("redis-cli", new(Other, "pass it as an argument after the number of keys and read ARGV[1]", Values: "hpasnrid", CodeAfter: "eval",
             EndsAtOperand: true)),
         ("rabbitmqctl", new(Other, Positional, CodeAfter: "eval")),
 

@@ -43,7 +43,7 @@ internal sealed class DataPlanner(Runbook runbook, IReadOnlyDictionary<string, s
                     : problem!;
             // One that needs steps is false here only when these cannot change that.
             if (isUndecidable || holds == false)
-                return ($"its condition does not hold: {step.When}", null);
+                return ($"its condition is false: {step.When}", null);
         }
 
         var isLate = needsFound || condition is { NeedsSteps: true };

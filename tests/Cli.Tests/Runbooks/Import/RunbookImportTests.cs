@@ -56,7 +56,7 @@ public sealed class RunbookImportTests
 
         api.Requests.ShouldBeEmpty();
         cli.Error.ShouldContain("cavra: error: open_point: resolve the open points from the import first; nothing was saved\n");
-        cli.Error.ShouldContain("site.yaml:6:5: Still open: strategy: free (site.yml:2): each step runs on all hosts");
+        cli.Error.ShouldContain("site.yaml:6:5: Unresolved: strategy: free (site.yml:2): each step runs on all hosts");
     }
 
     [Theory]

@@ -133,8 +133,8 @@ public sealed class AnsibleTests
     [InlineData("[a:children]\nb\n[b:children]\na\n[b]\nx", "contains itself.")]
     [InlineData("all:\n  hosts: [{a: 1}]", "Line 2: The hosts of the group all must be a mapping")]
     [InlineData("all:\n  host:\n    a:", "Line 2: Unexpected key 'host'. A group can contain hosts, vars and children.")]
-    [InlineData("all:\n\thosts:", "Line 2: The line is indented with a tab.")]
-    [InlineData("all:\n  hosts:\n    web-1:\n  vars:\u00A0{site: fra}", "Line 4: Here stands a non-breaking space")]
+    [InlineData("all:\n\thosts:", "Line 2: The line is indented with a tab,")]
+    [InlineData("all:\n  hosts:\n    web-1:\n  vars:\u00A0{site: fra}", "Line 4: The line contains a non-breaking space")]
     [InlineData("all:\n  hosts:\n    a:\n    a:", "Line 4: Duplicate key 'a'.")]
     [InlineData("{\"all\": ", "Line 1: Not valid JSON")]
     public void BadInventory_SaysLineAndReason(string text, string problem)

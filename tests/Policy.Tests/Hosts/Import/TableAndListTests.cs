@@ -80,7 +80,7 @@ public sealed class TableAndListTests
         "Line 2: 'qa' is not a valid environment (dev, staging or prod). "
             + "Map it to an environment, for example with --environment-map qa=staging (API: environment_map).")]
     [InlineData("name,Site (new),site-new\nweb-1,a,b", "Line 1: Two columns map to the same label, 'site_new'.")]
-    [InlineData("name,host_key\nweb-1,ssh-ed25519 AAAA", "Line 2: Host key 'ssh-ed25519 AAAA' is damaged: the key inside has another type.")]
+    [InlineData("name,host_key\nweb-1,ssh-ed25519 AAAA", "Line 2: Host key 'ssh-ed25519 AAAA' is corrupted: the key data does not match the key type.")]
     [InlineData("name,port", "The file lists no hosts.")]
     [InlineData("", "The file is empty.")]
     public void BadTable_SaysLineAndReason(string text, string problem) => HostFiles.Read(text, HostFileFormat.Csv).Problems.ShouldBe([problem]);

@@ -20,7 +20,7 @@ public sealed class PageDraftTests
 
         page.ShouldStartWith("---\nrunbook:\n  id: rb-checkout-is-slow\n  environments: [prod]\n  inputs: [{name: server, type: hosts, default: web-2}]\n---\n\n# Checkout is slow\n");
         page.ShouldContain("```sh\n# hosts: <server>\ngzip <path>\n```\n\n```sh\n# rollback\n```\n");
-        page.ShouldContain("## Also looked at\n\n> ls /nowhere\n");
+        page.ShouldContain("## Other commands from the investigation\n\n> ls /nowhere\n");
         var open = RunbookLoader.Load(page, RunbookFormat.Markdown).Problems;
         open.ShouldHaveSingleItem().Code.ShouldBe(OpenPoint.Code, string.Join("\n", open));
 
@@ -59,7 +59,7 @@ public sealed class PageDraftTests
         var page = PageDraft.Write(new DraftSource("rb-a", "Full", "dev", [shown, moved]));
 
         page.ShouldContain("mv <path> /tmp/\n");
-        page.ShouldContain("\n> That time it was undone by mv /tmp/app.log.8 /data/logs/\n\n```sh\n# rollback\n```\n");
+        page.ShouldContain("\n> Rollback used in the investigation: mv /tmp/app.log.8 /data/logs/\n\n```sh\n# rollback\n```\n");
     }
 
     [Fact]

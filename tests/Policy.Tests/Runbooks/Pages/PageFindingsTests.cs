@@ -22,14 +22,14 @@ public sealed class PageFindingsTests
     [InlineData("```sh\nkubectl logs -f web-0\n```", PageFindingKind.Instruction, "does not end")]
     [InlineData("```sh\nkubectl get secret db -o yaml\n```", PageFindingKind.Instruction, "prints a secret")]
     [InlineData("```sh\nsudo service web restart\n```", PageFindingKind.Question, "become: root")]
-    [InlineData("```sh\nrm -r $DIR/*\n```", PageFindingKind.Question, "$DIR is set nowhere")]
+    [InlineData("```sh\nrm -r $DIR/*\n```", PageFindingKind.Question, "$DIR is not set in an earlier block")]
     [InlineData("```sh\nkubectl -n NAMESPACE get pods\n```", PageFindingKind.Question, "write <namespace>")]
     [InlineData("```sh\nkubectl get pod your-pod\n```", PageFindingKind.Question, "write <your_pod>")]
-    [InlineData("Only if the disk is full:\n\n```sh\nservice web stop\n```", PageFindingKind.Question, "does this hold? Only if the disk is full")]
-    [InlineData("or, for production:\n\n```sh\nservice web stop\n```", PageFindingKind.Question, "does this hold?")]
-    [InlineData("To roll back:\n\n```sh\nservice web start\n```", PageFindingKind.Question, "way back")]
-    [InlineData("```\ndf -h\n```", PageFindingKind.Text, "mark its block")]
-    [InlineData("1. Open the [pool](https://lb.example) and switch it off.", PageFindingKind.Instruction, "a person does it")]
+    [InlineData("Only if the disk is full:\n\n```sh\nservice web stop\n```", PageFindingKind.Question, "check whether this condition applies: Only if the disk is full")]
+    [InlineData("or, for production:\n\n```sh\nservice web stop\n```", PageFindingKind.Question, "check whether this condition applies:")]
+    [InlineData("To roll back:\n\n```sh\nservice web start\n```", PageFindingKind.Question, "if this is a rollback")]
+    [InlineData("```\ndf -h\n```", PageFindingKind.Text, "mark its code block")]
+    [InlineData("1. Open the [pool](https://lb.example) and switch it off.", PageFindingKind.Instruction, "performed manually")]
     public void Place_OfAPage_IsWhatItIs(string markdown, PageFindingKind kind, string? why)
     {
         var found = PageFindings.Of($"---\ntitle: x\n---\n# Page\n\n## Part\n\n{markdown}\n").ShouldHaveSingleItem();
@@ -74,7 +74,7 @@ public sealed class PageFindingsTests
             """);
 
         found.Select(f => f.Kind).ShouldBe([PageFindingKind.Instruction, PageFindingKind.Question, PageFindingKind.Reads]);
-        found[1].Why.ShouldNotBeNull().ShouldStartWith("where?");
+        found[1].Why.ShouldNotBeNull().ShouldStartWith("the target is unclear");
         found[2].Hosts.ShouldBe(["web-1"]);
     }
 

@@ -99,7 +99,7 @@ public sealed class PageMeaningTests
     [Theory]
     [InlineData("**Never** run this on db hosts:\n\n```sh\nrm -rf /data\n```\n", "The page says \"Never run\" of it")]
     [InlineData("Example of a bad command:\n\n```sh\nrm -rf /data\n```\n", "\"bad command\"")]
-    [InlineData("## Staging\n\n```sh\nls a\n```\n\n## Production\n\n```sh\nls b\n```\n", "\"Staging\" and the headings beside it would all run")]
+    [InlineData("## Staging\n\n```sh\nls a\n```\n\n## Production\n\n```sh\nls b\n```\n", "\"Staging\" and its sibling sections would all run")]
     [InlineData("## Mend it\n\n### Option A: soft\n\n```sh\nls a\n```\n\n### Option B\n\n```sh\nls b\n```\n", "\"Option A: soft\"")]
     [InlineData("## Appendix: how to uninstall\n\n```sh\nls a\n```\n", "It stands under \"Appendix: how to uninstall\"")]
     [InlineData("```sh\nssh web-2\n```\n\n```sh\nls\n```\n", "Where? The page goes somewhere else with `ssh web-2`")]
@@ -157,7 +157,7 @@ public sealed class PageMeaningTests
         RunbookLoader.Load(Front + "```sh\n" + string.Concat(Enumerable.Repeat("docker logs tail ", 14_000)) + "\n```\n", RunbookFormat.Markdown)
             .ShouldNotBeNull();
         var far = Front + "```sh\ncd /" + new string('a', 200_000) + "\n```\n" + string.Concat(Enumerable.Repeat("```sh\nls\n```\n", 900));
-        RunbookLoader.Load(far, RunbookFormat.Markdown).Problems[0].Message.ShouldContain("further than a path");
+        RunbookLoader.Load(far, RunbookFormat.Markdown).Problems[0].Message.ShouldContain("a path that is too long");
     }
 
     private static List<string> Texts(Runbook runbook) =>

@@ -104,14 +104,14 @@ public sealed class PageTests
     }
 
     [Theory]
-    [InlineData("# Only text\n", 1, "front matter needs `runbook:`")]
-    [InlineData("---\ntitle: x\n---\n# A\n", 1, "front matter needs `runbook:`")]
+    [InlineData("# Only text\n", 1, "Add `runbook:` with an `id`")]
+    [InlineData("---\ntitle: x\n---\n# A\n", 1, "Add `runbook:` with an `id`")]
     [InlineData("---\nrunbook:\n  id: rb-a\n  ownr: me\n---\n# A\n```sh\nls\n```\n", 4, "Did you mean owner?")]
-    [InlineData("---\nrunbook:\n  id: rb-a\n---\n# A\nNothing to do.\n", 3, "The page has no step")]
+    [InlineData("---\nrunbook:\n  id: rb-a\n---\n# A\nNothing to do.\n", 3, "The Markdown runbook has no steps")]
     [InlineData("---\nrunbook:\n  id: rb-a\n---\n# A\n```sh\n# host: web-1\nls\n```\n", 7, "Did you mean hosts?")]
     [InlineData("---\nrunbook:\n  id: rb-a\n---\n# A\n```sh\n# timeout: soon\nls\n```\n", 7, "")]
-    [InlineData("---\nrunbook:\n  id: rb-a\n---\n# A\n```sh\nrm -r $DIR/*\n```\n", 7, "$DIR is set nowhere")]
-    [InlineData("---\nrunbook:\n  id: rb-a\n---\n# A\n```sh\n# rollback\nls\n```\n", 8, "there is none")]
+    [InlineData("---\nrunbook:\n  id: rb-a\n---\n# A\n```sh\nrm -r $DIR/*\n```\n", 7, "$DIR is not set before this block")]
+    [InlineData("---\nrunbook:\n  id: rb-a\n---\n# A\n```sh\n# rollback\nls\n```\n", 8, "there is no previous block")]
     public void WrongPage_Loaded_SaysWhere(string text, int line, string message)
     {
         var problems = RunbookLoader.Load(text, RunbookFormat.Markdown).Problems;

@@ -24,8 +24,8 @@ public sealed class RefusedUseTests
     }
 
     [Theory]
-    [InlineData("use: rb-restart-servr", "use", "There is no runbook rb-restart-servr. Did you mean rb-restart-server?")]
-    [InlineData("use: rb-nothing-like-it", "use", "There is no runbook rb-nothing-like-it.")]
+    [InlineData("use: rb-restart-servr", "use", "Runbook  was not foundrb-restart-servr. Did you mean rb-restart-server?")]
+    [InlineData("use: rb-nothing-like-it", "use", "Runbook  was not foundrb-nothing-like-it.")]
     [InlineData("use: restart", "use", "must be rb-")]
     [InlineData("use: rb-test", "use", "A runbook cannot use itself: rb-test -> rb-test.")]
     [InlineData("use: rb-restart-server", "with.server", "rb-restart-server needs the input server.")]
@@ -36,14 +36,14 @@ public sealed class RefusedUseTests
     [InlineData("use: rb-restart-server\nwith: {server: \"{{inputs.all}}\"}", "with.server", "all is a list")]
     [InlineData("use: rb-restart-server\nwith: {server: \"{{inputs.file}}\"}", "with.server", "file is a file")]
     [InlineData("use: rb-restart-server\nwith: {server: \"{{inputs.nam}}\"}", "with.server", "not declared. Did you mean name?")]
-    [InlineData("use: rb-restart-server\nwith: {server: \"{{name}}\"}", "with.server", "is not a template")]
-    [InlineData("use: rb-restart-server\nwith: {server: \"{{steps.fist.pid}}\"}", "with.server", "No step before this one has the id fist. Did you mean first?")]
-    [InlineData("use: rb-restart-server\nwith: {server: a, conf: a.conf}", "with.conf", "takes a file")]
-    [InlineData("use: rb-restart-server\nwith: {server: a, names: \"x{{inputs.all}}\"}", "with.names", "stands alone")]
+    [InlineData("use: rb-restart-server\nwith: {server: \"{{name}}\"}", "with.server", "is not a valid template")]
+    [InlineData("use: rb-restart-server\nwith: {server: \"{{steps.fist.pid}}\"}", "with.server", "No earlier step has the id fist. Did you mean first?")]
+    [InlineData("use: rb-restart-server\nwith: {server: a, conf: a.conf}", "with.conf", "requires a file")]
+    [InlineData("use: rb-restart-server\nwith: {server: a, names: \"x{{inputs.all}}\"}", "with.names", "as a whole element")]
     [InlineData("use: rb-restart-server\nwith: {server: }", "with.server", "Found nothing")]
     [InlineData("use: rb-restart-server\nwith: {\"a[99999999999999]\": 1, server: a}", "with.a[99999999999999]", "has no input")]
-    [InlineData("use: rb-restart-server\nwith: {server: a}\ntimeout: 5m", "timeout", "Beside use there is no timeout")]
-    [InlineData("use: rb-restart-server\nwith: {server: a}\ncommand: [ls]", "command", "Beside use there is no command")]
+    [InlineData("use: rb-restart-server\nwith: {server: a}\ntimeout: 5m", "timeout", "timeout cannot be used with use")]
+    [InlineData("use: rb-restart-server\nwith: {server: a}\ncommand: [ls]", "command", "command cannot be used with use")]
     [InlineData("command: [ls]\nwith: {server: a}", "with", "belongs to use")]
     [InlineData("use: rb-restart-server\nwith: {server: a}\nwhen: inputs.nothing", "when", "not declared")]
     public void BadUse_Loaded_IsRefusedAtItsField(string lines, string field, string message)
@@ -66,7 +66,7 @@ public sealed class RefusedUseTests
     [Fact]
     public void Environments_ThatTheUsedOneLacks_AreNamed() =>
         Problems("use: rb-restart-server\nwith: {server: a}", "environments: [staging, prod]").ShouldHaveSingleItem()
-            .Message.ShouldBe("rb-restart-server may not run in prod: write environments without it.");
+            .Message.ShouldBe("rb-restart-server is not allowed to run in prod. Restrict this runbook's environments to match.");
 
     [Fact]
     public void NetworkSegments_ThatNoWorkerHasBoth_AreRefused() =>
@@ -91,7 +91,7 @@ public sealed class RefusedUseTests
             _shelf.Store($"{{runbook_id: rb-{i}, title: T, steps: [{{name: S, use: rb-{i - 1}}}]}}");
 
         RunbookLoader.Load("{runbook_id: rb-6, title: T, steps: [{name: S, use: rb-5}]}", usable: _shelf).Problems.ShouldHaveSingleItem()
-            .Message.ShouldBe("Runbooks use each other at most 5 deep: rb-6 -> rb-5 -> rb-4 -> rb-3 -> rb-2 -> rb-1 -> rb-0.");
+            .Message.ShouldBe("Runbooks can be nested at most 5 levels deep: rb-6 -> rb-5 -> rb-4 -> rb-3 -> rb-2 -> rb-1 -> rb-0.");
     }
 
     [Fact]
@@ -103,7 +103,7 @@ public sealed class RefusedUseTests
         var problem = RunbookLoader.Load("{runbook_id: rb-a, title: T, steps: [{name: A, use: rb-long}, {name: B, use: rb-long}]}", usable: _shelf)
             .Problems.ShouldHaveSingleItem();
 
-        (problem.Path, problem.Message).ShouldBe(("steps[1].use", "With the steps of rb-long the runbook has more than 200."));
+        (problem.Path, problem.Message).ShouldBe(("steps[1].use", "Including rb-long gives the runbook more than 200 steps."));
     }
 
     [Fact]

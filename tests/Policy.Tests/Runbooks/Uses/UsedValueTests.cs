@@ -123,21 +123,21 @@ public sealed class UsedValueTests
     }
 
     [Theory]
-    [InlineData("{name: U, use: rb-kill, with: {pid: 1, where: '{{steps.find.pid}}'}}", "steps[1].with.where", "which targets it locks", "value_needed_before_start")]
+    [InlineData("{name: U, use: rb-kill, with: {pid: 1, where: '{{steps.find.pid}}'}}", "steps[1].with.where", "the locked targets", "value_needed_before_start")]
     [InlineData("{name: U, use: rb-kill, with: {pid: '{{steps.find.pit}}'}}", "steps[1].with.pid", "no output pit. Did you mean pid?", null)]
     [InlineData("{name: U, id: find, use: rb-kill, with: {pid: 1}}", "steps[1].id", "Two steps have the id find.", null)]
     [InlineData("{name: U, id: u, use: rb-kill, with: {pid: 1}}\n  - {name: X, command: [echo, '{{steps.u.proces}}']}", "steps[2].command",
-        "rb-kill gives back no proces, only process, said. Did you mean process?", "output_unknown")]
+        "rb-kill does not return proces, only process, said. Did you mean process?", "output_unknown")]
     [InlineData("{name: U, id: u, use: rb-kill, with: {pid: 1}}\n  - {name: X, command: [ls], when: steps.u.state == 'failed'}", "steps[2].when",
         "no common state", null)]
     [InlineData("{name: X, command: [echo, '{{steps.u.process}}']}\n  - {name: U, id: u, use: rb-kill, with: {pid: 1}}", "steps[1].command[1]",
-        "No step before this one has the id u.", null)]
+        "No earlier step has the id u.", null)]
     [InlineData("{name: U, id: u, use: rb-kill, with: {pid: 1}}\n  - {name: X, command: [python3, -c, 'print({{steps.u.said}})']}", "steps[2].command[2]",
         "as code", null)]
     [InlineData("{name: X, command: [ls]}\noutputs: {a: '{{steps.find.pit}}'}", "outputs.a", "Did you mean pid?", null)]
-    [InlineData("{name: X, command: [ls]}\noutputs: {state: '{{steps.find.pid}}'}", "outputs.state", "every step has", null)]
+    [InlineData("{name: X, command: [ls]}\noutputs: {state: '{{steps.find.pid}}'}", "outputs.state", "is reserved", null)]
     [InlineData("{name: X, command: [ls]}\noutputs: {a: 'x{{steps.find.pid}}'}", "outputs.a", "the output of one step", null)]
-    [InlineData("{name: X, command: [ls]}\noutputs: {a b: '{{steps.find.pid}}'}", "outputs.a b", "letters, digits and underscore", null)]
+    [InlineData("{name: X, command: [ls]}\noutputs: {a b: '{{steps.find.pid}}'}", "outputs.a b", "letters, digits and underscores", null)]
     public void Value_ThatCannotBeThere_IsRefusedAtItsLine(string steps, string path, string says, string? code)
     {
         var problem = RunbookLoader.Load($"{Head}{Find}  - {steps}\n", usable: _shelf).Problems.ShouldHaveSingleItem();

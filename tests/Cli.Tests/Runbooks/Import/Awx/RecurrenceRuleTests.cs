@@ -118,7 +118,7 @@ public sealed class RecurrenceRuleTests
     [InlineData("DTSTART:20240102T030000Z RRULE:FREQ=DAILY;INTERVAL=1;BYEASTER=1", "BYEASTER=1")]
     [InlineData("DTSTART:20270102T030000Z RRULE:FREQ=DAILY;INTERVAL=1", "it starts in the future")]
     [InlineData("DTSTART:20240102T030000 RRULE:FREQ=DAILY;INTERVAL=1", "its start time cannot be parsed")]
-    [InlineData("DTSTART;TZID=Mars/Olympus:20240102T030000 RRULE:FREQ=DAILY;INTERVAL=1", "its time zone Mars/Olympus is no IANA time zone")]
+    [InlineData("DTSTART;TZID=Mars/Olympus:20240102T030000 RRULE:FREQ=DAILY;INTERVAL=1", "its time zone Mars/Olympus is not a valid IANA time zone")]
     [InlineData("DTSTART:20240102T030000Z RRULE:FREQ=DAILY;INTERVAL=1 EXRULE:FREQ=DAILY;INTERVAL=2", "it has multiple rules or exceptions")]
     [InlineData("", "it has multiple rules or exceptions")]
     public void Rule_ThatNoLineSays_IsNamed(string text, string problem)
