@@ -53,10 +53,10 @@ public sealed class SshPublicKeyTests
     [InlineData("# web-1:22 SSH-2.0-OpenSSH_9.2", "unknown key type")]
     [InlineData("ssh-dss AAAAB3NzaC1kc3M=", "unknown key type")]
     [InlineData("ssh-ed25519 not*base64", "not valid base64")]
-    [InlineData("ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIPkU0MJMOgCg4N5T", "is no ssh-ed25519 key")]
+    [InlineData("ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIPkU0MJMOgCg4N5T", "is not a valid ssh-ed25519 key")]
     [InlineData("ssh-rsa AAAAC3NzaC1lZDI1NTE5AAAAIPkU0MJMOgCg4N5TgpJguJ7ZQe9GMtAymc/2Se4eU/kc", "does not match the key type")]
     [InlineData("ssh-ed25519 /////w==", "does not match the key type")]
-    [InlineData("ssh-rsa AAAAB3NzaC1yc2EAAAADAQABAAAAQQ==", "is no ssh-rsa key")]
+    [InlineData("ssh-rsa AAAAB3NzaC1yc2EAAAADAQABAAAAQQ==", "is not a valid ssh-rsa key")]
     public void WhatIsNoKey_Parse_SaysWhy(string text, string problem)
     {
         SshPublicKey.Parse(text, out var key)!.ShouldContain(problem);

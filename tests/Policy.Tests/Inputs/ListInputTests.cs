@@ -58,7 +58,7 @@ public sealed class ListInputTests
     [Theory]
     [InlineData("""{"a": 1}""", "must be a list")]
     [InlineData("""[["a"]]""", "must be a list")]
-    [InlineData("""["ok", "not ok"]""", "item 2")]
+    [InlineData("""["ok", "not ok"]""", "item at position 2")]
     public void Items_ThatDoNotFit_AreRefused(string json, string problem)
     {
         var input = new InputDeclaration { Name = "files", Type = InputType.List, Pattern = "[a-z]+" };

@@ -83,7 +83,7 @@ public sealed class PreviewTests
     }
 
     [Theory]
-    [InlineData("{name: X, ask: Look, preview: {command: [ls]}}", "preview cannot be used with ask")]
+    [InlineData("{name: X, ask: Look, preview: {command: [ls]}}", "`preview` cannot be used with `ask`")]
     [InlineData("{name: 'What would change: nothing', command: [ls]}", "are reserved for previews")]
     [InlineData("{name: X, command: [ls], preview: {command: [ls, '{{steps.a.b}}']}}", "can use only inputs and values")]
     [InlineData("{name: X, command: [ls], preview: {command: [ls], ignore: ['(']}}", "preview.ignore")]

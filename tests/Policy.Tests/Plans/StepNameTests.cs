@@ -70,14 +70,14 @@ public sealed class StepNameTests
             "rules": [
              {
               "id": "gate.below-confidence",
-              "reason": "Step 1 requires approval: confidence 0 is below the threshold 0.95 for auto-approval."
+              "reason": "Step 1: confidence 0 is below the threshold 0.95."
              },
              {
               "id": "scope.allowed",
-              "reason": "Allowed: no deny rule in dev-flex matched."
+              "reason": "No rule of dev-flex stands against it."
              }
             ],
-            "reason": "Step 1 requires approval: confidence 0 is below the threshold 0.95 for auto-approval.",
+            "reason": "Step 1: confidence 0 is below the threshold 0.95.",
             "revision": "3b531014671283cf2c78b0879b3a2d111cd564fc4e95a25c020023ef8ad7b2d7",
             "two_key": false
            },
@@ -86,10 +86,10 @@ public sealed class StepNameTests
             "rules": [
              {
               "id": "scope.allowed",
-              "reason": "Allowed: no deny rule in dev-flex matched."
+              "reason": "No rule of dev-flex stands against it."
              }
             ],
-            "reason": "Allowed: no deny rule in dev-flex matched.",
+            "reason": "No rule of dev-flex stands against it.",
             "revision": "3b531014671283cf2c78b0879b3a2d111cd564fc4e95a25c020023ef8ad7b2d7",
             "two_key": false
            },
@@ -110,7 +110,7 @@ public sealed class StepNameTests
            "rules": [
             {
              "id": "gate.below-confidence",
-             "reason": "Step 1 requires approval: confidence 0 is below the threshold 0.95 for auto-approval."
+             "reason": "Step 1: confidence 0 is below the threshold 0.95."
             }
            ],
            "digest": "dc18df1e6196707d7576eb36809d2ac5e64bd950de0c11af1993dd4513a36604"

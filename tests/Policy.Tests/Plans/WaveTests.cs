@@ -104,7 +104,7 @@ public sealed class WaveTests
     [InlineData("{name: A, steps: [{name: B, command: [df]}]}", "steps[0]", "requires hosts")]
     [InlineData("{name: A, hosts: web, steps: [{name: B, comand: [df]}]}", "steps[0].steps[0]", "")]
     [InlineData("{name: A, hosts: web, steps: [{name: B, hosts: web, command: [echo, '{{inputs.x}}']}]}", "steps[0].steps[0].command", "not declared")]
-    [InlineData("{name: A, hosts: web, command: [df], steps: [{name: B, command: [df]}]}", "steps[0]", "command cannot be used with steps")]
+    [InlineData("{name: A, hosts: web, command: [df], steps: [{name: B, command: [df]}]}", "steps[0]", "`command` cannot be used with `steps`")]
     [InlineData(
         "{name: A, hosts: web, steps: [{name: B, id: b, command: [df], outputs: [{name: x}]}]}, {name: C, command: [echo, '{{steps.b.x}}']}",
         "steps[1].command", "No earlier step has the id b")]

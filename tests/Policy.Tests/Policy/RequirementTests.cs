@@ -87,7 +87,7 @@ public sealed class RequirementTests
         denied.Code.ShouldBe("policy_denied");
         denied.Detail.ShouldBe(
             "Step 2 (Work) is denied: No changes before the weekend (requirement friday in policies/data.yaml, line 7). "
-                + "Possible again from Sat 2026-12-19 00:00:00 +01:00; break-glass access for the ticket overrides this restriction.");
+                + "Allowed again from Sat 2026-12-19 00:00:00 +01:00; break-glass access for the ticket overrides this restriction.");
     }
 
     [Theory]
@@ -107,7 +107,7 @@ public sealed class RequirementTests
     public void ClocksChangeWithinAWindow_ItsEndIsSaidAsTheyWillShowIt(string at, string end) =>
         Plan(
             "- {id: weekend, when: \"now.weekday in ['saturday', 'sunday']\", zone: Europe/Berlin, deny: Not at weekends}", "web-1",
-            at: DateTimeOffset.Parse(at, CultureInfo.InvariantCulture)).Problems.Single().Detail.ShouldContain($"Possible again from {end}.");
+            at: DateTimeOffset.Parse(at, CultureInfo.InvariantCulture)).Problems.Single().Detail.ShouldContain($"Allowed again from {end}.");
 
     [Fact]
     public void WindowClosed_BreakGlassInForce_ChangeMayBeDoneAndSaysWhy()
@@ -132,7 +132,7 @@ public sealed class RequirementTests
     [Theory]
     [InlineData("when: enviroment == 'prod', deny: R.", "requirements[0].when", "Did you mean environment?")]
     [InlineData("when: requester.kin == 'agent', deny: R.", "requirements[0].when", "Did you mean kind?")]
-    [InlineData("when: now.hour = 3, deny: R.", "requirements[0].when", "write ==")]
+    [InlineData("when: now.hour = 3, deny: R.", "requirements[0].when", "use ==")]
     [InlineData("when: 'true', deny: R., zone: Europe/Berln", "requirements[0].zone", "Did you mean Europe/Berlin?")]
     [InlineData("when: 'true', approval: two of payments", "requirements[0].approval", "not a valid number of approvers")]
     [InlineData("when: 'true'", "requirements[0]", "exactly one of approval")]

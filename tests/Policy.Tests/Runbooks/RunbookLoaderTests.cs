@@ -233,7 +233,7 @@ public sealed class RunbookLoaderTests
     [Fact]
     public void HugeOrBrokenBytes_Loaded_AreRefused()
     {
-        RunbookLoader.Load(new byte[RunbookLoader.MaxBytes + 1]).Problems.ShouldHaveSingleItem().Message.ShouldContain("at most");
+        RunbookLoader.Load(new byte[RunbookLoader.MaxBytes + 1]).Problems.ShouldHaveSingleItem().Message.ShouldContain("the maximum is");
         RunbookLoader.Load([(byte)'a', 0xC3, 0x28]).Problems.ShouldHaveSingleItem().Message.ShouldContain("UTF-8");
     }
 

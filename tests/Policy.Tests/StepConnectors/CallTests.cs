@@ -24,13 +24,13 @@ public sealed class CallTests
     }
 
     [Theory]
-    [InlineData("[db-1, SELECT 1]", "address")]
+    [InlineData("[db-1, SELECT 1]", "database URL")]
     [InlineData("[\"postgresql://app:secret@db-1/shop\", SELECT 1]", "credential")]
     [InlineData("[\"postgresql://db-1/shop\"]", "statement")]
     [InlineData("[--force, \"postgresql://db-1/shop\", SELECT 1]", "--force")]
     [InlineData("[\"postgresql://db-1/shop\", \"SELECT '{{inputs.name}}'\"]", "$1")]
     [InlineData("[\"postgresql://db-1/shop?sslmod=require\", SELECT 1]", "sslmod is not supported. Supported parameters: sslmode")]
-    [InlineData("[\"postgresql://db-1/shop?sslmode=full\", SELECT 1]", "is not allow, disable, prefer, require, verify-ca, verify-full")]
+    [InlineData("[\"postgresql://db-1/shop?sslmode=full\", SELECT 1]", "Expected allow, disable, prefer, require, verify-ca, verify-full")]
     [InlineData("[\"postgresql://db-1/shop?sslmode=require&sslmode=disable\", SELECT 1]", "twice")]
     [InlineData("[\"postgresql://db-1/shop?sslrootcert=/ca.pem\", SELECT 1]", "sslmode=verify-full")]
     [InlineData("[\"postgresql://db-1/shop?password=x\", SELECT 1]", "credential")]

@@ -36,7 +36,7 @@ public sealed partial class PlaybookStepTests
         (await machines.Hosts.Run("web-1", "ls /tmp")).Output.ShouldContain("reached", customMessage: end.Detail + said.Text("stdout"));
         (await machines.Hosts.Run("other", "ls /tmp")).Output.ShouldNotContain("reached");
         (await machines.Hosts.Run("web-2", "ls /tmp")).Output.ShouldNotContain("reached");
-        said.Text("stdout").ShouldContain("other is none of the hosts of this step");
+        said.Text("stdout").ShouldContain("other is not one of the hosts of this step");
         said.Text("stdout").ShouldContain("files ['cred-key']");
     }
 

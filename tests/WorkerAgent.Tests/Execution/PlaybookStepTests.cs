@@ -92,7 +92,7 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
 
         said.Text("stdout").ShouldContain($"['other'] at {machines.Hosts["other"].Address} with 5432");
         end.Outcome.ShouldNotBe(StepOutcome.Succeeded);
-        end.Detail!.ShouldContain("is none of the hosts of this step");
+        end.Detail!.ShouldContain("is not one of the hosts of this step");
         (await machines.Hosts.Run("other", "ls /tmp/acted")).ExitCode.ShouldNotBe(0);
     }
 

@@ -35,7 +35,7 @@ public static class PlanAudience
     private static Refusal Unsatisfiable(PlannedGate gate, QuorumExpression quorum, string requester, IReadOnlyCollection<Subject> directory)
     {
         var eligible = QuorumJudge.Eligible(quorum, directory, requester);
-        var who = eligible.IsEmpty ? "no one else is eligible" : $"the only other eligible approvers are {string.Join(", ", eligible)}";
+        var who = eligible.IsEmpty ? "no one else is eligible" : $"besides you, only {string.Join(", ", eligible)} can approve";
         return Refusal
             .Of("quorum_unsatisfiable", $"Approval of step {string.Join(", ", gate.StepNumbers)} requires {quorum.Text}, which cannot be met: {who}.")
             .With("quorum", quorum.Text);

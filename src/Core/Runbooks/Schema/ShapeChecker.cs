@@ -74,9 +74,9 @@ internal sealed class ShapeChecker(ProblemList problems)
     {
         if (Array.Find(shape.Substitutes, other => map[other.Name] is not null) is { } other)
             return other.MayHave(name) ? null
-                : $"{name} cannot be used with {other.Name}. Allowed fields: {string.Join(", ", other.Shared.Concat(other.Own))}. {other.Rest}";
+                : $"`{name}` cannot be used with `{other.Name}`. Allowed fields: {string.Join(", ", other.Shared.Concat(other.Own))}. {other.Rest}";
         return Array.Find(shape.Substitutes, absent => absent.Own.Contains(name)) is { } missing
-            ? $"The field {name} requires {missing.Name}."
+            ? $"The field `{name}` requires `{missing.Name}`."
             : null;
     }
 

@@ -24,8 +24,8 @@ public sealed class RefusedUseTests
     }
 
     [Theory]
-    [InlineData("use: rb-restart-servr", "use", "Runbook  was not foundrb-restart-servr. Did you mean rb-restart-server?")]
-    [InlineData("use: rb-nothing-like-it", "use", "Runbook  was not foundrb-nothing-like-it.")]
+    [InlineData("use: rb-restart-servr", "use", "Runbook rb-restart-servr was not found. Did you mean rb-restart-server?")]
+    [InlineData("use: rb-nothing-like-it", "use", "Runbook rb-nothing-like-it was not found.")]
     [InlineData("use: restart", "use", "must be rb-")]
     [InlineData("use: rb-test", "use", "A runbook cannot use itself: rb-test -> rb-test.")]
     [InlineData("use: rb-restart-server", "with.server", "rb-restart-server needs the input server.")]
@@ -42,9 +42,9 @@ public sealed class RefusedUseTests
     [InlineData("use: rb-restart-server\nwith: {server: a, names: \"x{{inputs.all}}\"}", "with.names", "as a whole element")]
     [InlineData("use: rb-restart-server\nwith: {server: }", "with.server", "Found nothing")]
     [InlineData("use: rb-restart-server\nwith: {\"a[99999999999999]\": 1, server: a}", "with.a[99999999999999]", "has no input")]
-    [InlineData("use: rb-restart-server\nwith: {server: a}\ntimeout: 5m", "timeout", "timeout cannot be used with use")]
-    [InlineData("use: rb-restart-server\nwith: {server: a}\ncommand: [ls]", "command", "command cannot be used with use")]
-    [InlineData("command: [ls]\nwith: {server: a}", "with", "belongs to use")]
+    [InlineData("use: rb-restart-server\nwith: {server: a}\ntimeout: 5m", "timeout", "`timeout` cannot be used with `use`")]
+    [InlineData("use: rb-restart-server\nwith: {server: a}\ncommand: [ls]", "command", "`command` cannot be used with `use`")]
+    [InlineData("command: [ls]\nwith: {server: a}", "with", "requires `use`")]
     [InlineData("use: rb-restart-server\nwith: {server: a}\nwhen: inputs.nothing", "when", "not declared")]
     public void BadUse_Loaded_IsRefusedAtItsField(string lines, string field, string message)
     {

@@ -127,9 +127,9 @@ public sealed class UsedValueTests
     [InlineData("{name: U, use: rb-kill, with: {pid: '{{steps.find.pit}}'}}", "steps[1].with.pid", "no output pit. Did you mean pid?", null)]
     [InlineData("{name: U, id: find, use: rb-kill, with: {pid: 1}}", "steps[1].id", "Two steps have the id find.", null)]
     [InlineData("{name: U, id: u, use: rb-kill, with: {pid: 1}}\n  - {name: X, command: [echo, '{{steps.u.proces}}']}", "steps[2].command",
-        "rb-kill does not return proces, only process, said. Did you mean process?", "output_unknown")]
+        "rb-kill does not return proces. Available outputs: process, said. Did you mean process?", "output_unknown")]
     [InlineData("{name: U, id: u, use: rb-kill, with: {pid: 1}}\n  - {name: X, command: [ls], when: steps.u.state == 'failed'}", "steps[2].when",
-        "no common state", null)]
+        "no single state", null)]
     [InlineData("{name: X, command: [echo, '{{steps.u.process}}']}\n  - {name: U, id: u, use: rb-kill, with: {pid: 1}}", "steps[1].command[1]",
         "No earlier step has the id u.", null)]
     [InlineData("{name: U, id: u, use: rb-kill, with: {pid: 1}}\n  - {name: X, command: [python3, -c, 'print({{steps.u.said}})']}", "steps[2].command[2]",
