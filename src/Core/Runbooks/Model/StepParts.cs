@@ -67,8 +67,10 @@ internal static class StepParts
     public static readonly Shape Rollback = new MapShape("How to roll back the step.",
         new FieldShape("command", Command, true),
         new FieldShape("shell", new BooleanShape("Whether the command is a script.")),
-        new FieldShape("become", Account with { Description =
-            "The user to run the rollback as on the hosts. Default: the step's user." }) { Since = FormatLevel.Third },
+        new FieldShape("become", Account with { Description = "The user to run the rollback as on the hosts. Default: the step's user." })
+        {
+            Since = FormatLevel.Third,
+        },
         new FieldShape("timeout", Timeout),
         new FieldShape(
             "conditions",
