@@ -300,7 +300,7 @@ public sealed class RunbookCommandTests
 
         (await cli.RunAsync("runbook", "validate", "user.yaml")).ShouldBe(1);
 
-        cli.Out.ShouldContain("Runbook rb-used was not found: it was not found on the server, "
+        cli.Out.ShouldContain("Unknown runbook rb-used: it was not found on the server, "
             + "in the specified files or in the same directory. Did you mean rb-use?");
     }
 

@@ -58,7 +58,7 @@ public sealed class UsedRunbookTests(ConsoleFixture fixture)
         );
 
         await page.GetByLabel("Runbook source").FillAsync("runbook_id: rb-not-written\ntitle: T\nsteps:\n  - name: A\n    use: rb-console-us");
-        await page.GetByText("Runbook rb-console-us was not found.").WaitForAsync();
+        await page.GetByText("Unknown runbook rb-console-us.").WaitForAsync();
         await page.Keyboard.PressAsync("Control+End");
         await page.Keyboard.TypeAsync("e");
         await page.GetByRole(AriaRole.Option).Filter(new() { HasText = "rb-console-used" }).ClickAsync();

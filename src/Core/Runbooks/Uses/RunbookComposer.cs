@@ -224,6 +224,6 @@ internal sealed class RunbookComposer(Runbook outer, IUsableRunbooks usable, Rep
     {
         var near = NearMiss.Find(id, usable.Ids.Select(i => i.Replace('-', '_')));
         var meant = near is null ? null : usable.Ids.FirstOrDefault(i => i.Replace('-', '_') == near);
-        return $"Runbook {id} was not found{usable.Places}." + (meant is null ? "" : $" Did you mean {meant}?");
+        return $"Unknown runbook {id}{usable.Places}." + (meant is null ? "" : $" Did you mean {meant}?");
     }
 }

@@ -151,7 +151,7 @@ public sealed class AnsibleTests
         var levels = "bcdefghij".Select(c => $"{c}: &{c} [{string.Join(',', Enumerable.Repeat("*" + (char)(c - 1), 10))}]\n");
         var bomb = "a: &a [x,x,x,x,x,x,x,x,x,x]\n" + string.Concat(levels);
 
-        HostFiles.Read(bomb, HostFileFormat.Ansible).Problems.Single().ShouldContain("aliases counted as copies");
+        HostFiles.Read(bomb, HostFileFormat.Ansible).Problems.Single().ShouldContain("after aliases are expanded");
     }
 
     [Fact]

@@ -24,8 +24,8 @@ public sealed class RefusedUseTests
     }
 
     [Theory]
-    [InlineData("use: rb-restart-servr", "use", "Runbook rb-restart-servr was not found. Did you mean rb-restart-server?")]
-    [InlineData("use: rb-nothing-like-it", "use", "Runbook rb-nothing-like-it was not found.")]
+    [InlineData("use: rb-restart-servr", "use", "Unknown runbook rb-restart-servr. Did you mean rb-restart-server?")]
+    [InlineData("use: rb-nothing-like-it", "use", "Unknown runbook rb-nothing-like-it.")]
     [InlineData("use: restart", "use", "must be rb-")]
     [InlineData("use: rb-test", "use", "A runbook cannot use itself: rb-test -> rb-test.")]
     [InlineData("use: rb-restart-server", "with.server", "rb-restart-server needs the input server.")]
