@@ -6,7 +6,7 @@ using Npgsql;
 namespace Cavra.Actors.ApiHost.Tests.Operations;
 
 /// <summary>
-/// docs/guides/operations.md, "Back up" and "Restore", with a database of one's own: pg_dump while it runs, pg_restore into another.
+/// docs/guides/backup.md, with a database of one's own: pg_dump while it runs, pg_restore into another.
 /// </summary>
 [Collection(ApiCollection.Name)]
 [Trait("Tier", "Slow")]

@@ -16,8 +16,7 @@ public partial class GuideTests
             .ToHashSet(StringComparer.Ordinal);
         var threats = File.ReadLines(Path.Combine(SourceTree.Root, "docs/guides/security.md"))
             .SkipWhile(l => l != "## Threats")
-            .TakeWhile(l => l != "## What you must do")
-            .Where(l => l.StartsWith("| ", StringComparison.Ordinal) && !l.StartsWith("| threat |", StringComparison.Ordinal))
+            .Where(l => l.StartsWith("| ", StringComparison.Ordinal) && !l.StartsWith("| Threat |", StringComparison.Ordinal))
             .ToList();
         threats.Count.ShouldBeGreaterThan(15);
         foreach (var threat in threats)

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Deploy.Packages;
 
-/// <summary>What a release has besides its packages (docs/guides/install.md).</summary>
+/// <summary>What a release has besides its packages (docs/guides/releases.md).</summary>
 public sealed class ReleaseTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-release-").FullName;
@@ -10,7 +10,7 @@ public sealed class ReleaseTests : IDisposable
     [Fact]
     public async Task Release_Signed_IsVerifiedByTheGuidesCommands_UntilAFileChanges()
     {
-        var guide = await File.ReadAllTextAsync(Path.Combine(DeployFiles.Repository, "docs/guides/install.md"));
+        var guide = await File.ReadAllTextAsync(Path.Combine(DeployFiles.Repository, "docs/guides/releases.md"));
         var verify = guide.Split("```sh\n").Single(b => b.Contains("-Y verify", StringComparison.Ordinal)).Split("```")[0];
         await File.WriteAllTextAsync(Path.Combine(_folder, "verify"), "set -e\n" + verify);
         var script = $"""
@@ -81,7 +81,7 @@ public sealed class ReleaseTests : IDisposable
 
         code.ShouldBe(0, output);
         output.ShouldStartWith("# Cavra Actors 1.4.0\n");
-        output.ShouldContain("| the release before | one host at a time");
+        output.ShouldContain("| The previous release | Upgrade one server at a time");
         output.ShouldContain("## New\n\n- **api**: hosts have pages\n- **runs**: runs can be compared\n\n## Fixed\n\n- **worker**: a step ends in time\n");
         output.ShouldNotContain("what was there before");
         output.ShouldNotContain("more of them");

@@ -4,7 +4,7 @@ using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Backups;
 
-/// <summary>docs/guides/operations.md, "Back up" and "Restore", with the private PostgreSQL: stop, copy, start.</summary>
+/// <summary>docs/guides/backup.md, with the private PostgreSQL: stop, copy, start.</summary>
 public sealed class ColdCopyTests
 {
     [Fact]
