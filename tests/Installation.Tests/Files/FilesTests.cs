@@ -13,6 +13,15 @@ public sealed class FilesTests : Scratch
     }
 
     [Fact]
+    public void PrivatePaths_InALocalCluster_IncludeEachServersDevFile()
+    {
+        Data.Create();
+        File.WriteAllText(Data.DevFileOf("silo-1"), "{}");
+
+        Data.PrivatePaths.ShouldContain(Data.DevFileOf("silo-1"));
+    }
+
+    [Fact]
     public void DevFile_WrittenAndRead_HasTheContractsNamesAndIsPrivate()
     {
         var dev = new DevFile

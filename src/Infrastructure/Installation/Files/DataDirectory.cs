@@ -101,7 +101,12 @@ public sealed record DataDirectory(string Root)
     }
 
     /// <summary>Files and folders of the installation's own that no runbook step may write, nor a folder that holds them.</summary>
-    public IReadOnlyList<string> PrivatePaths => [DevFile, PidsFile, LockFile, Samples, Logs, Keys, Credentials, Anchors, Demo, At("postgres"), At("workers")];
+    public IReadOnlyList<string> PrivatePaths =>
+    [
+        DevFile, PidsFile, LockFile, Samples, Logs, Keys, Credentials, Anchors, Demo, At("postgres"), At("workers"),
+        // Each further server of a local cluster has its own file, which contains the database password.
+        .. Directory.Exists(Root) ? Directory.GetFiles(Root, "dev-*.json").Order(StringComparer.Ordinal).ToArray() : [],
+    ];
 
     /// <summary>Folder of one local worker's <c>worker.key</c>, <c>worker.crt</c> and <c>ca.crt</c>.</summary>
     public string Worker(string workerId) => Path.Combine(Root, "workers", workerId);
