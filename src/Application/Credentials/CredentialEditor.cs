@@ -68,7 +68,7 @@ public sealed partial class CredentialEditor(
         {
             var rows = await FindAsync(author.Actor.Tenant, id, scope, cancellationToken);
             var newest = rows.MaxBy(row => row.Version);
-            if (newest is null) return Edit<Credential>.Refused("not_found", $"Credential '{id}' was not found.");
+            if (newest is null) return Edit<Credential>.Refused("not_found", "The credential was not found.");
             if (author.Seen is not null && author.Seen != newest.Version) return CreateConflict(id);
 
             foreach (var row in rows)

@@ -52,7 +52,7 @@ public sealed class AccountLimitTests(ApiFixture fixture)
             .GetString()
             .ShouldBe("self_approval");
         (await tenant.As("ada", "approver").Post($"/api/v1/executions/{session}/approve", vote))
-            .ShouldBeProblem(403, "self_approval")["detail"].GetString()!.ShouldContain("made a token");
+            .ShouldBeProblem(403, "self_approval")["detail"].GetString()!.ShouldContain("created a token");
         (await tenant.Audited("session.approve")).ShouldContain(r => r.Actor == "account:ci" && r.Outcome == "person_required");
         (await tenant.Approver.Post($"/api/v1/executions/{session}/approve", vote)).Status.ShouldBe(200);
     }

@@ -7,7 +7,7 @@ using Cavra.Actors.Testing.Ssh;
 namespace Cavra.Actors.SystemTests.Workers;
 
 /// <summary>
-/// A host that knows no key and trusts the installation's SSH CA, as docs/guides/ssh-certificates.md describes it. It leaves the inventory with its test.
+/// A host that has no authorized key and trusts the installation's SSH CA (docs/guides/ssh-certificates.md). It is removed when its test ends.
 /// </summary>
 internal sealed class TrustingHost : IAsyncDisposable
 {
