@@ -11,10 +11,10 @@ namespace Cavra.Actors.Grains;
 public sealed partial class ConceptsPageTests
 {
     [Theory]
-    [InlineData("A run", typeof(SessionState))]
-    [InlineData("A worker", typeof(WorkerState))]
-    [InlineData("An approval", typeof(ApprovalState))]
-    [InlineData("A break-glass", typeof(BreakGlassState))]
+    [InlineData("Run states", typeof(SessionState))]
+    [InlineData("Worker states", typeof(WorkerState))]
+    [InlineData("Approval states", typeof(ApprovalState))]
+    [InlineData("Break-glass states", typeof(BreakGlassState))]
     public void Diagram_HasExactlyTheStates(string title, Type states)
     {
         var page = File.ReadAllText(Path.Combine(GeneratedDocument.Root, "docs/concepts.md"));

@@ -1,4 +1,4 @@
-# Alerts start runs (docs/guides/hooks.md). Merge the receiver and its route into your own configuration.
+# Alerts start runs (docs/guides/webhooks.md). Merge the receiver and its route into your own configuration.
 #   cavra hook add alerts --kind alertmanager --ticket 'INC-{{/labels/alertname}}' --runbook RUNBOOK
 # shows the hook's address and its secret, which belongs into the credentials file.
 route:

@@ -18,7 +18,7 @@ internal static class HostSettings
     public static readonly Setting Audience = new("AUDIENCE", DevelopmentIssuer.DefaultAudience, "text; several separated by commas",
         "Tokens need one of these in `aud`.");
     public static readonly Setting SubjectClaim = new("CLAIMS:SUBJECT", "sub", "a claim",
-        "The claim that identifies a person (docs/guides/identity.md).");
+        "The claim that identifies a person (docs/guides/identity-providers.md).");
     public static readonly Setting TenantClaim = new("CLAIMS:TENANT", "tenant", "a claim", "The claim of the tenant.");
     public static readonly Setting DefaultTenant = new("CLAIMS:DEFAULT_TENANT", "", "text",
         "The tenant of tokens without that claim, which are refused otherwise.");
@@ -36,7 +36,7 @@ internal static class HostSettings
     public static readonly Setting ConsoleScope = new("CONSOLE:SCOPE", "openid", "scopes, separated by blanks",
         "What the console requests from the issuer.");
     public static readonly Setting AgentClients = new("AGENTS:CLIENTS", "", "client ids, separated by commas",
-        "Client ids at the issuer through which people sign their AI agents in (docs/guides/agents.md).");
+        "Client ids at the issuer through which people sign their AI agents in (docs/guides/ai-agents.md).");
     public static readonly Setting AgentScope = new("AGENTS:SCOPE", "openid", "scopes, separated by blanks",
         "What AI agents request from the issuer.");
     public static readonly Setting<int> RateLimit = Setting.Number("API:RATE_LIMIT", 500, 1, 1_000_000,

@@ -4,7 +4,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Accounts;
 
-/// <summary><c>cavra account ...</c> (docs/guides/accounts.md): identities for programs and AI agents.</summary>
+/// <summary><c>cavra account ...</c> (docs/guides/service-accounts.md): identities for programs and AI agents.</summary>
 internal static class AccountCommands
 {
     internal static readonly NamedKind Kind = new("/api/v1/accounts", "account");

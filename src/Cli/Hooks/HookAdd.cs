@@ -16,7 +16,7 @@ internal static class HookAdd
         var name = HookCommands.Kind.Name();
         var file = new Option<string?>("--file", "-f")
         {
-            Description = "JSON with kind and rules (docs/guides/hooks.md); - for standard input.",
+            Description = "JSON with kind and rules (docs/guides/webhooks.md); - for standard input.",
             HelpName = "FILE",
         };
         var kind = new Option<string?>("--kind")

@@ -5,7 +5,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Hooks;
 
-/// <summary><c>cavra hook ...</c> (docs/guides/hooks.md): alerts that start runs.</summary>
+/// <summary><c>cavra hook ...</c> (docs/guides/webhooks.md): alerts that start runs.</summary>
 internal static class HookCommands
 {
     internal static readonly NamedKind Kind = new("/api/v1/hooks", "hook");

@@ -34,6 +34,6 @@ internal static class HookSecret
     {
         if (call.Printer.Json || saved.Text("secret") is not { Length: > 0 } secret) return;
         call.Printer.Line($"secret       {secret}");
-        call.Printer.Remark("The secret is shown this once. Give it to the source; docs/guides/hooks.md says where.");
+        call.Printer.Remark("The secret is shown this once. Give it to the source; docs/guides/webhooks.md says where.");
     }
 }

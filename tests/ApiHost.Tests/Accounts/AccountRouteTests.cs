@@ -3,7 +3,7 @@ using static Cavra.Actors.ApiHost.Tests.Accounts.ServiceAccounts;
 
 namespace Cavra.Actors.ApiHost.Tests.Accounts;
 
-/// <summary>docs/guides/accounts.md: admins keep the accounts, and everybody who may read runs reads them.</summary>
+/// <summary>docs/guides/service-accounts.md: admins keep the accounts, and everybody who may read runs reads them.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class AccountRouteTests(ApiFixture fixture)
 {

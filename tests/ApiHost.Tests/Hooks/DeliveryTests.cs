@@ -3,7 +3,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 
 namespace Cavra.Actors.ApiHost.Tests.Hooks;
 
-/// <summary>docs/guides/hooks.md, "Deliveries": alerts start runs, once and under the hook's limits.</summary>
+/// <summary>docs/reference/webhooks.md, "Outcomes": alerts start runs, once and under the hook's limits.</summary>
 [Collection(ApiCollection.Name)]
 public sealed class DeliveryTests(ApiFixture fixture)
 {

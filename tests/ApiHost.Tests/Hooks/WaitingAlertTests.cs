@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Hooks;
 
-/// <summary>docs/guides/hooks.md, "Limits": what a hook holds back starts later, in order, or ends with a record.</summary>
+/// <summary>docs/reference/webhooks.md, "Rate limits": what a hook holds back starts later, in order, or ends with a record.</summary>
 [Collection(ApiCollection.Name)]
 [Trait("Tier", "Slow")]
 public sealed class WaitingAlertTests(ApiFixture fixture)

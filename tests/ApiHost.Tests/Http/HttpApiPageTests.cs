@@ -27,7 +27,7 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
             ## Conventions
 
             - Names are snake_case, times RFC 3339 in UTC. Unknown request fields are refused; later releases may add fields to answers.
-            - `Authorization: Bearer TOKEN`, [of your issuer](../guides/identity.md) or of a [service account](../guides/accounts.md). Another tenant's objects are 404.
+            - `Authorization: Bearer TOKEN`, [of your issuer](../guides/identity-providers.md) or of a [service account](../guides/service-accounts.md). Another tenant's objects are 404.
             - A POST that changes something takes `Idempotency-Key`: for 24 hours the same key with the same body gets the first answer.
             - Lists take `limit` (1 to 200, default 50) and `cursor`, and answer `items` and `next_cursor`.
             - `If-Match` and `ETag` keep a change from overwriting another, where an object has a version. `traceparent` is accepted and returned.

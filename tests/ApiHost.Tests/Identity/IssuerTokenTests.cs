@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cavra.Actors.ApiHost.Tests.Identity;
 
-/// <summary>Access tokens of the shapes that common issuers make, as docs/guides/identity.md sets the host up for them.</summary>
+/// <summary>Access tokens of the shapes that common issuers make, as docs/guides/identity-providers.md sets the host up for them.</summary>
 [Trait("Tier", "Slow")]
 public sealed class IssuerTokenTests : IAsyncLifetime
 {

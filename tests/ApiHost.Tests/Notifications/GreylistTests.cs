@@ -3,7 +3,7 @@ using Cavra.Actors.Testing.Receivers;
 
 namespace Cavra.Actors.ApiHost.Tests.Notifications;
 
-/// <summary>docs/guides/notifications.md, "Mail": a recipient who has to wait gets the mail later, and nobody else a second time.</summary>
+/// <summary>docs/guides/email-notifications.md: a recipient who has to wait gets the mail later, and nobody else a second time.</summary>
 [Trait("Tier", "Slow")]
 public sealed class GreylistTests
 {

@@ -25,7 +25,7 @@ public sealed partial class DocumentedCommandTests
                     .SplitCommandLine(command)
                     .Skip(1)
                     .Where(w => w != "--orleans")
-                    .Select(w => w is "ID" or "RUN" or "N" ? "1" : w)
+                    .Select(w => w is "ID" or "RUN" or "$RUN" or "N" ? "1" : w)
                     .ToArray();
                 var result = CommandLine.Parse(root, words);
                 var isOnlyNamed = words.Length > 0 && result.Tokens.All(t => t.Type == TokenType.Command) && result.UnmatchedTokens.Count == 0;

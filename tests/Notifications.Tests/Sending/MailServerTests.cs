@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Notifications.Tests.Sending;
 
-/// <summary>docs/guides/notifications.md, "Mail": each recipient for himself, the reason of each refusal, and never minutes of silence.</summary>
+/// <summary>docs/guides/email-notifications.md: each recipient for himself, the reason of each refusal, and never minutes of silence.</summary>
 public sealed class MailServerTests
 {
     private readonly ManualTimeProvider _time = new();

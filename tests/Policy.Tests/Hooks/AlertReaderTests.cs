@@ -3,7 +3,7 @@ using Cavra.Actors.Hooks;
 
 namespace Cavra.Actors.Policy.Tests.Hooks;
 
-/// <summary>docs/guides/hooks.md, "Sources": each one's deliveries become alerts of one shape.</summary>
+/// <summary>docs/guides/webhooks.md, "Configure the sender": each one's deliveries become alerts of one shape.</summary>
 public class AlertReaderTests
 {
     [Theory]

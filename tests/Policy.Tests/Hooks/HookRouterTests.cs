@@ -5,7 +5,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Tests.Hooks;
 
-/// <summary>docs/guides/hooks.md, "Rules".</summary>
+/// <summary>docs/reference/webhooks.md, "Rules".</summary>
 public class HookRouterTests
 {
     private static readonly HookRule Disk = new()

@@ -4,7 +4,7 @@ using static Cavra.Actors.Policy.Tests.Schedules.ScheduleTimesTests;
 
 namespace Cavra.Actors.Policy.Tests.Schedules;
 
-/// <summary>docs/guides/schedules.md, "Missed dates": what a schedule does when it looks at the clock, in time or after an outage.</summary>
+/// <summary>docs/guides/schedules.md, "Missed runs": what a schedule does when it looks at the clock, in time or after an outage.</summary>
 public class ScheduleLookTests
 {
     private static readonly TimeSpan InTime = ScheduleRules.InTime;

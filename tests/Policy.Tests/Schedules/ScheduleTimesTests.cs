@@ -4,7 +4,7 @@ using Cavra.Actors.Schedules;
 
 namespace Cavra.Actors.Policy.Tests.Schedules;
 
-/// <summary>docs/guides/schedules.md, "Dates": what the rule, the time zone, the quiet hours and the jitter make together.</summary>
+/// <summary>docs/guides/schedules.md, "Run times": what the rule, the time zone, the quiet hours and the jitter make together.</summary>
 public class ScheduleTimesTests
 {
     private static readonly TenantId Tenant = new("demo");

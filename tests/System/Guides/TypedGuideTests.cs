@@ -30,10 +30,9 @@ public sealed partial class TypedGuideTests(UsualInstallation usual) : IDisposab
     private long Run => long.Parse(_run, CultureInfo.InvariantCulture);
 
     [Theory]
-    [InlineData("README.md", 6)]
-    [InlineData("docs/guides/accounts.md", 6)]
+    [InlineData("docs/guides/service-accounts.md", 6)]
     [InlineData("docs/guides/credentials.md", 7)]
-    [InlineData("docs/guides/hooks.md", 5)]
+    [InlineData("docs/guides/webhooks.md", 5)]
     [InlineData("docs/guides/hosts.md docs/guides/ssh-certificates.md docs/guides/privilege-escalation.md docs/guides/importing-hosts.md", 6)]
     [InlineData("docs/guides/retention.md", 5)]
     [InlineData("docs/guides/writing-runbooks.md docs/guides/artifacts.md docs/guides/archiving-runbooks.md", 7)]
@@ -89,7 +88,7 @@ public sealed partial class TypedGuideTests(UsualInstallation usual) : IDisposab
         await usual.Client.Follow(Run, e => e["event"]!.ToString() == "approval.requested");
     }
 
-    private string Known(string word) => word is "2" or "42" ? _run : Token().IsMatch(word) ? _token : word;
+    private string Known(string word) => word is "42" ? _run : Token().IsMatch(word) ? _token : word;
 
     [GeneratedRegex("^```yaml\n(?<text>runbook_id: (?<id>[a-z-]+).*?)^```", RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture, 10_000)]
     private static partial Regex Runbook();

@@ -10,7 +10,7 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
 
-/// <summary>Service accounts (docs/guides/accounts.md): admins change them, and everybody who may read runs reads them.</summary>
+/// <summary>Service accounts (docs/guides/service-accounts.md): admins change them, and everybody who may read runs reads them.</summary>
 internal sealed class AccountRoutes(
     IAccountStore store,
     IAccountDirectory directory,

@@ -11,7 +11,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 /// <param name="SignedAt">The signed time.</param>
 internal readonly record struct CheckedDelivery(string? Problem, string? Key = null, string? SignedAt = null);
 
-/// <summary>Checks deliveries in the way of each source (docs/guides/hooks.md).</summary>
+/// <summary>Checks deliveries in the way of each source (docs/guides/webhooks.md).</summary>
 internal sealed class DeliveryCheck(HookSecrets secrets, TimeProvider time)
 {
     /// <summary>How far a signed time may be from now.</summary>

@@ -11,7 +11,7 @@ using Cavra.Actors.Queries;
 namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 
 /// <summary>
-/// Hooks (docs/guides/hooks.md): sources deliver alerts without a token but with the hook's secret; who may read runs reads hooks, admins change
+/// Hooks (docs/guides/webhooks.md): sources deliver alerts without a token but with the hook's secret; who may read runs reads hooks, admins change
 /// them.
 /// </summary>
 internal sealed class HookRoutes(

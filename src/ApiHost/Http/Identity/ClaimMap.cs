@@ -3,8 +3,8 @@ using System.Collections.Frozen;
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>
-/// Where an issuer's tokens say who somebody is (docs/guides/identity.md). A claim is named by its path: <c>tid</c>, <c>realm_access.roles</c>,
-/// <c>https://example/roles</c>.
+/// Where an issuer's tokens say who somebody is (docs/guides/identity-providers.md). A claim is named by its path: <c>tid</c>,
+/// <c>realm_access.roles</c>, <c>https://example/roles</c>.
 /// </summary>
 internal sealed record ClaimMap
 {

@@ -17,7 +17,9 @@ public enum AccountKind
     Agent,
 }
 
-/// <summary>An identity for a program or an AI agent (docs/guides/accounts.md). It starts runs within its limits and never decides on one.</summary>
+/// <summary>
+/// An identity for a program or an AI agent (docs/guides/service-accounts.md). It starts runs within its limits and never decides on one.
+/// </summary>
 public sealed record ServiceAccount : INamed<ServiceAccount>
 {
     /// <summary>What its subject begins with; no person's name may.</summary>

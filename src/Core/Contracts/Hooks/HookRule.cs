@@ -15,7 +15,7 @@ public enum OnResolved
     Cancel,
 }
 
-/// <summary>Which alerts start which run. Texts may be templates (docs/guides/hooks.md).</summary>
+/// <summary>Which alerts start which run. Texts may be templates (docs/guides/webhooks.md).</summary>
 public sealed record HookRule
 {
     /// <summary>Its name in records.</summary>
