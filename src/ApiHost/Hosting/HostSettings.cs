@@ -19,7 +19,7 @@ internal static class HostSettings
     public static readonly Setting Audience = new("AUDIENCE", DevelopmentIssuer.DefaultAudience, "comma-separated strings",
         "Accepted audiences. A token's `aud` claim must contain one of them.");
     public static readonly Setting SubjectClaim = new("CLAIMS:SUBJECT", "sub", "a claim",
-        "Claim that identifies the user (docs/guides/identity.md).");
+        "Claim that identifies the user (docs/guides/identity-providers.md).");
     public static readonly Setting TenantClaim = new("CLAIMS:TENANT", "tenant", "a claim", "Claim that contains the tenant.");
     public static readonly Setting DefaultTenant = new("CLAIMS:DEFAULT_TENANT", "", "text",
         "Tenant for tokens that have no tenant claim. If unset, such tokens are rejected.");
@@ -37,7 +37,7 @@ internal static class HostSettings
     public static readonly Setting ConsoleScope = new("CONSOLE:SCOPE", "openid", "space-separated scopes",
         "Scopes that the console requests from the identity provider.");
     public static readonly Setting AgentClients = new("AGENTS:CLIENTS", "", "comma-separated client IDs",
-        "Client IDs at the identity provider that users' AI agents sign in with (docs/guides/agents.md).");
+        "Client IDs at the identity provider that users' AI agents sign in with (docs/guides/ai-agents.md).");
     public static readonly Setting AgentScope = new("AGENTS:SCOPE", "openid", "space-separated scopes",
         "Scopes that AI agents request from the identity provider.");
     public static readonly Setting<int> RateLimit = Setting.Number("API:RATE_LIMIT", 500, 1, 1_000_000,

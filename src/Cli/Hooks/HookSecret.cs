@@ -34,6 +34,6 @@ internal static class HookSecret
     {
         if (call.Printer.Json || saved.Text("secret") is not { Length: > 0 } secret) return;
         call.Printer.Line($"secret       {secret}");
-        call.Printer.Remark("The secret will not be shown again. Add it to your alert provider as described in docs/guides/hooks.md.");
+        call.Printer.Remark("The secret will not be shown again. Add it to your alert provider as described in docs/guides/webhooks.md.");
     }
 }
