@@ -67,8 +67,11 @@ internal sealed class PreviewGuard(CommandProcess commands, StepRun step, IStepO
     private async Task<StepEnd?> Compare(string? host, StepEnd now)
     {
         if (now.Outcome != StepOutcome.Succeeded)
-            return StepEnd.NotRun(now.Reason ?? StepReason.ExitCode,
-                $"not started because its preview failed: {now.Detail}") with { TreeGone = now.TreeGone };
+        {
+            var end = StepEnd.NotRun(now.Reason ?? StepReason.ExitCode, $"not started because its preview failed: {now.Detail}");
+            return end with { TreeGone = now.TreeGone };
+        }
+
         var planned = step.Planned!;
         var seen = host is not null && !planned.HostValues.IsDefault ? planned.HostValues.First(v => v.Host == host).Values : planned.Values;
         if (seen.First(v => v.Name == _preview!.Found).Value == now.Outputs.Single().Value)
