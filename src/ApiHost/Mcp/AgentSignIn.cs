@@ -24,8 +24,7 @@ internal sealed class AgentSignIn(ApiSettings settings)
     {
         var open = routes.MapGroup(WellKnown).WithMetadata(Access.Open);
         foreach (var place in new[] { "", Path })
-            open.Get(place, Tell, new RouteDoc(
-                "Get the OAuth protected resource metadata for AI agent sign-in (RFC 9728)") { AnswerExample = Example, Codes = ["not_found"] });
+            open.Get(place, Tell, new RouteDoc("Get the OAuth protected resource metadata for AI agent sign-in (RFC 9728)") { AnswerExample = Example, Codes = ["not_found"] });
     }
 
     /// <summary>What a request without a good token is told in <c>WWW-Authenticate</c>.</summary>

@@ -158,7 +158,8 @@ internal sealed class AgentRoutes(
             registrations.Drain,
             new RouteDoc(
                 "Drain the worker: finish current runs and accept no new ones"
-            ) { Answer = typeof(WorkerView), Codes = ["worker_mismatch", "worker_not_registered"] }
+            )
+            { Answer = typeof(WorkerView), Codes = ["worker_mismatch", "worker_not_registered"] }
         );
         group.Delete(
             "/{worker_id}",

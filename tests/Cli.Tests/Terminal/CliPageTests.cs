@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text;
 using Cavra.Actors.Cli.Tests.StandIn;
 using Cavra.Actors.Testing.Documents;
 

@@ -35,8 +35,7 @@ internal sealed class AccountRoutes(
         var group = routes.MapGroup("/api/v1/accounts").WithMetadata(Access.Read);
         group.GuardVersions(async context => (await Find(context))?.Version);
         group.Get("", List, new RouteDoc("List service accounts, sorted by name") { Answer = typeof(Page<ServiceAccount>), Query = Field.Page });
-        group.Get("/{id}", Show, new RouteDoc(
-            "Get a service account and its tokens. Token values are never returned") { Answer = typeof(ServiceAccount) });
+        group.Get("/{id}", Show, new RouteDoc("Get a service account and its tokens. Token values are never returned") { Answer = typeof(ServiceAccount) });
         group
             .Put(
                 "/{id}",

@@ -32,8 +32,7 @@ internal sealed class HandoffRoutes(IGrainFactory grains, IAssuranceReader reade
         group.Get(
             "",
             List,
-            new RouteDoc(
-                "List active handoffs, newest first") { AnswerExample = $$"""{"items":[{{Example}}],"next_cursor":null}""", Query = Field.Page }
+            new RouteDoc("List active handoffs, newest first") { AnswerExample = $$"""{"items":[{{Example}}],"next_cursor":null}""", Query = Field.Page }
         );
         group.Get("/{id}", Get, new RouteDoc("Get a handoff and its checks") { AnswerExample = Example, Codes = ["not_found"] });
         group

@@ -31,8 +31,7 @@ internal sealed class CredentialRoutes(
     {
         var group = routes.MapGroup("/api/v1/credentials").WithMetadata(Access.Credentials);
         group.GuardVersions(async context => (await Stored(context)).Select(c => (long?)c.Version).Max());
-        group.Get("", List, new RouteDoc(
-            "List credentials without their values, one row per environment") { Answer = typeof(Page<Credential>), Query = Field.Page });
+        group.Get("", List, new RouteDoc("List credentials without their values, one row per environment") { Answer = typeof(Page<Credential>), Query = Field.Page });
         group.Get(
             "/leases",
             Leases,

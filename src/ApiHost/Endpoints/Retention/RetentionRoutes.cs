@@ -25,8 +25,7 @@ internal sealed class RetentionRoutes(IRetentionStore store, RetentionService se
             BodyExample = """{"ticket":"INC-4711","reason":"litigation hold 2026-14"}""",
             Codes = ["already_held"],
         }).WithMetadata(Access.Admin);
-        group.Delete("/holds/{id}", Lift, new RouteDoc(
-            "Release a legal hold. The ID has the form run:7 or ticket:INC-4711") { Answer = typeof(RetentionHold) })
+        group.Delete("/holds/{id}", Lift, new RouteDoc("Release a legal hold. The ID has the form run:7 or ticket:INC-4711") { Answer = typeof(RetentionHold) })
             .WithMetadata(Access.Admin);
     }
 

@@ -12,8 +12,7 @@ internal sealed class HealthRoutes(HealthHandlers handlers)
     public void Map(IEndpointRouteBuilder routes)
     {
         var open = routes.MapGroup("").WithMetadata(Access.Open);
-        open.Get("/healthz", HealthHandlers.WriteLivenessAsync, new RouteDoc(
-            "Check that the process is alive") { AnswerExample = """{"status":"ok"}""" });
+        open.Get("/healthz", HealthHandlers.WriteLivenessAsync, new RouteDoc("Check that the process is alive") { AnswerExample = """{"status":"ok"}""" });
         open.Get(
             "/readyz",
             context => handlers.WriteReadinessAsync(context, RequestTrace.Of(context).TraceId),
