@@ -56,7 +56,7 @@ internal static class AssuranceCommands
         };
         var schedule = new Option<string?>("--schedule")
         {
-            Description = "Drill schedule to send notifications for, or to limit the audit export to",
+            Description = "Limit the drill notification or audit export to this drill schedule",
             HelpName = "ID",
         };
         var force = new Option<bool>("--force") { Description = "Send even if no drill is due or the alert was already sent" };
@@ -110,7 +110,7 @@ internal static class AssuranceCommands
         };
         var by = new Option<string>("--by")
         {
-            Description = "Name or role to display; the signed-in user is always recorded as well",
+            Description = "Name or role to show on the acknowledgement (the signed-in user is also recorded)",
             DefaultValueFactory = _ => "cli",
             HelpName = "NAME",
         };

@@ -19,7 +19,7 @@ internal static class CompletionCommand
     {
         var words = new Argument<string[]>("WORD")
         {
-            Description = "Words after `cavra`, ending with the word at the cursor",
+            Description = "Command-line words after `cavra`, up to and including the word at the cursor",
             Arity = ArgumentArity.ZeroOrMore,
         };
         var command = new Command("words", "Print completion candidates and their descriptions, separated by a tab") { words };

@@ -127,7 +127,7 @@ internal static class CredentialCommands
     {
         if (context.CanAsk)
             throw new CliFailureException(
-                $"the value cannot be typed at a terminal, where it would be visible. Redirect it from a file: {ThisCommand.Name} credential put ID "
+                $"the value cannot be typed at a terminal because it would be visible. Redirect it from a file: {ThisCommand.Name} credential put ID "
                     + "--scope S < FILE",
                 ExitCodes.Usage
             );

@@ -20,7 +20,7 @@ internal sealed class VaultSourceOptions
 
     internal Option<string?> Mount { get; } = new("--vault-mount")
     {
-        Description = "Mount in the --vault-kv or --vault-database path, such as team/shop for team/shop/db#password",
+        Description = "Mount point within the --vault-kv or --vault-database path, such as team/shop for team/shop/db#password",
         HelpName = "MOUNT",
     };
 

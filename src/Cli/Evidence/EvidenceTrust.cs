@@ -56,8 +56,8 @@ internal sealed class EvidenceTrust(CliContext context)
             // A host writes the first; an earlier release left the second.
             if (new[] { data.EvidencePublicKeys, data.EvidenceKey }.FirstOrDefault(File.Exists) is not { } own)
                 throw new CliFailureException(
-                    $"no trusted key was found in {data.Root}. Pass --key PEM (from GET /api/v1/keys), or run this command where the instance's data "
-                        + "directory is.",
+                    $"no trusted key was found in {data.Root}. Pass --key PEM (from GET /api/v1/keys), or run this command on the machine where the instance's data "
+                        + "directory is located.",
                     ExitCodes.Usage
                 );
             keys.AddRange(EvidencePublicKey.ReadAll(File.ReadAllText(own)));

@@ -66,7 +66,7 @@ internal static class HostLoginsControl
 
     private static Option<string> Zone() => new("--zone")
     {
-        Description = "Time zone for log lines that have none, such as Europe/Berlin",
+        Description = "Time zone to assume for timestamps without one, such as Europe/Berlin",
         HelpName = "ZONE",
         DefaultValueFactory = _ => "UTC",
     };

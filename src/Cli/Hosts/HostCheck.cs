@@ -25,7 +25,7 @@ internal static class HostCheck
             Description = "SSH configuration file to use instead of your own",
             HelpName = "FILE",
         };
-        var command = new Command("check", "Show which sudoers rules a runbook needs on a host and which are missing")
+        var command = new Command("check", "Show the sudoers rules that a runbook needs on a host, and which of them are missing")
         {
             name, runbook, input, key, configuration,
         };
@@ -100,7 +100,7 @@ internal static class HostCheck
             var lines = right.Lines(host);
             foreach (var line in lines) call.Printer.Line(line);
             if (lines.Count == 0)
-                call.Printer.Line("# no rule can allow exactly this command; move it to a script owned by root and allow that script");
+                call.Printer.Line("# no rule can allow exactly this command; put it in a root-owned script and allow that script instead");
         }
 
         if (problem.Length > 0)

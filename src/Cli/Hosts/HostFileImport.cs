@@ -20,23 +20,23 @@ internal static class HostFileImport
         format.AcceptOnlyFromAmong("ansible", "ssh-config", "csv", "json");
         var source = new Option<string?>("--source")
         {
-            Description = "Name of the import source (default: the file and its directory). Hosts it no longer lists are marked as missing.",
+            Description = "Name of the import source (default: the file and its directory). Hosts that are no longer in the source are marked as missing.",
             HelpName = "NAME",
         };
-        var environment = HostCommands.Environment("Environment for hosts that have none in the file");
+        var environment = HostCommands.Environment("Default environment for hosts that do not specify one in the file");
         var map = new Option<string?>("--environment-map")
         {
             Description = "Map environment names in the file to dev, staging or prod",
             HelpName = "test=staging,qa=staging",
         };
-        var user = new Option<string?>("--user") { Description = "SSH user for hosts that have none in the file", HelpName = "USER" };
+        var user = new Option<string?>("--user") { Description = "Default SSH user for hosts that do not specify one in the file", HelpName = "USER" };
         var key = new Option<string?>("--key")
         {
             Description = "Private key credential for hosts that do not have one yet",
             HelpName = "CREDENTIAL",
         };
         var adopt = new Option<bool>("--adopt") { Description = "Take over hosts that were added manually or from another source" };
-        var allowMissing = new Option<bool>("--allow-missing") { Description = "Import even if more than half of the source's hosts are missing" };
+        var allowMissing = new Option<bool>("--allow-missing") { Description = "Import even if more than half of the source's hosts would be marked as missing" };
         var dryRun = new Option<bool>("--dry-run") { Description = "Show the changes without saving them" };
         var command = new Command("import", "Import hosts from a file (all or nothing)")
         {

@@ -35,7 +35,7 @@ internal static partial class CommandInput
         var text = Utf8.IsValid(input) ? Encoding.UTF8.GetString(input) : null;
         if (text is null || text.Any(c => char.IsControl(c) && c is not ('\n' or '\t' or '\r'))) throw Refuse("it is not text");
         if (WrittenSecret.Find(text).FirstOrDefault() is { } secret)
-            throw Refuse($"line {secret.Line} contains a secret, which everyone who sees the run could read", "Use a runbook with a credential");
+            throw Refuse($"line {secret.Line} contains a secret, which would be visible to anyone who can view the run", "Use a runbook with a credential");
         if (command.StartsWith("#!", StringComparison.Ordinal)) throw Refuse("a script that starts with #! cannot take input");
 
         var target = PlainCommand.Of(command) is null ? $"{{\n{command.Trim()}\n}}" : command.Trim();

@@ -93,7 +93,7 @@ internal sealed class DoCommand
         else if (piped.Length > 0)
         {
             command = CommandInput.Attach(command ?? throw CommandInput.Refuse("runbook steps do not read it"), piped);
-            call.Printer.Remark($"sending {piped.Length} bytes of standard input as part of the command; everyone who sees the run can read them");
+            call.Printer.Remark($"sending {piped.Length} bytes of standard input as part of the command; anyone who can view the run can read this data");
         }
 
         var session = await call.Api.PostAsync(place + "/commands", json => Write(json, call, command, inputs), RunStart.NewKey(), call.Stop);

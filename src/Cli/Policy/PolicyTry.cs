@@ -13,7 +13,7 @@ internal static class PolicyTry
         var file = new Argument<string>("FILE") { Description = "Policy file" };
         var since = new Option<TimeSpan>("--since")
         {
-            Description = "How far back to evaluate runs",
+            Description = "Period of past runs to evaluate",
             HelpName = "DURATION",
             DefaultValueFactory = _ => TimeSpan.FromDays(90),
             CustomParser = result =>

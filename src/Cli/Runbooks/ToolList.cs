@@ -18,7 +18,7 @@ internal static class ToolList
             Description = "Environment variable that holds a bearer token for the MCP server",
             HelpName = "VARIABLE",
         };
-        var command = new Command("tools", "List an MCP server's tools and the definitions to reference in steps")
+        var command = new Command("tools", "List an MCP server's tools and their definitions for use in runbook steps")
         {
             address,
             token,

@@ -13,7 +13,7 @@ internal static class RunControl
         return Steering(
             context,
             "pause",
-            "Pause a run\nA waiting run pauses immediately. Otherwise, the current step finishes without starting on more hosts. To continue, use "
+            "Pause a run\nA waiting run pauses immediately. Otherwise, the current step finishes on the hosts where it has already started. To continue, use "
                 + "cavra run directive ID resume.",
             [afterHost, now],
             call => json =>

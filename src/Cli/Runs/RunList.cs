@@ -18,7 +18,7 @@ internal static class RunList
             (new("--ticket", "-t") { Description = "Filter by ticket", HelpName = "ID" }, "ticket_id"),
             (new("--environment") { Description = "Filter by environment: dev, staging or prod", HelpName = "ENV" }, "environment"),
             (new("--worker") { Description = "Filter by worker", HelpName = "ID" }, "worker_id"),
-            (new("--requested-by") { Description = "Filter by who started the run", HelpName = "SUBJECT" }, "requested_by"),
+            (new("--requested-by") { Description = "Filter by the user or account that started the run", HelpName = "SUBJECT" }, "requested_by"),
             (new("--host") { Description = "Show only runs that acted on this host in the last 30 days", HelpName = "NAME" }, "host"),
             (new("--since") { Description = "Show only runs created after this time (RFC 3339)", HelpName = "TIME" }, "since"),
             (new("--cursor") { Description = "Cursor for the next page of results", HelpName = "CURSOR" }, "cursor"),

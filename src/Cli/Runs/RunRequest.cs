@@ -29,7 +29,7 @@ internal sealed class RunRequest
     };
     private readonly Option<string?> _mode = new("--mode", "-m")
     {
-        Description = "Approval mode; with once, a single approval covers all steps (default: set by the policy)",
+        Description = "Approval mode; 'once' covers all steps with a single approval (default: set by the policy)",
         HelpName = "MODE",
     };
 

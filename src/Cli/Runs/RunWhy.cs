@@ -10,7 +10,7 @@ internal static class RunWhy
     internal static Command Create(CliContext context)
     {
         var id = RunCommands.Id();
-        var command = new Command("why", "Explain why a run is blocked: queue position, workers, locks and approvals")
+        var command = new Command("why", "Explain why a run is blocked (queue position, workers, locks or approvals)")
         {
             id,
         };

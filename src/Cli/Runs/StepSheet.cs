@@ -93,8 +93,8 @@ internal static class StepSheet
     private static string OnHosts(JsonElement step, List<string> hosts)
     {
         if (hosts.Count == 1) return $"on {hosts[0]}";
-        var canary = step.Number("rollout.canary") is > 0 and var first ? $", {first} first" : "";
-        var stop = step.Number("rollout.stop_after") is { } after && after < hosts.Count ? $", stopping after {after} failed" : "";
+        var canary = step.Number("rollout.canary") is > 0 and var first ? $", starting with {first}" : "";
+        var stop = step.Number("rollout.stop_after") is { } after && after < hosts.Count ? $", stopping after {after} failed host(s)" : "";
         return string.Create(
             CultureInfo.InvariantCulture,
             $"on {hosts.Count} hosts, {step.Number("rollout.at_once") ?? 1} at a time{canary}{stop}: {RangeText.Of(hosts)}"

@@ -14,7 +14,7 @@ internal sealed class ScheduleRule
 
     private readonly Option<string?> _days = new("--cron-days")
     {
-        Description = "Whether either (as in crontab) or both of the day-of-month and day-of-week fields must match",
+        Description = "Whether a date must match both the day-of-month and day-of-week fields, or either one (as in crontab)",
         HelpName = "either|both",
     };
 

@@ -38,10 +38,10 @@ internal static class SourceAdd
         var inventory = new Option<string?>("--inventory") { Description = "Path of a host inventory file in the repository", HelpName = "PATH" };
         var environment = new Option<string?>("--environment")
         {
-            Description = "Environment for hosts that have none in the inventory file",
+            Description = "Default environment for hosts that do not specify one in the inventory file",
             HelpName = "ENVIRONMENT",
         };
-        var user = new Option<string?>("--user") { Description = "SSH user for hosts that have none in the inventory file", HelpName = "USER" };
+        var user = new Option<string?>("--user") { Description = "Default SSH user for hosts that do not specify one in the inventory file", HelpName = "USER" };
         var key = new Option<string?>("--key") { Description = "Private key credential for hosts that do not have one yet", HelpName = "CREDENTIAL" };
         var policy = new Option<string?>("--policy")
         {

@@ -17,7 +17,7 @@ internal static class DevCommands
         var groups = Many("--group", "Group used in approval quorums, such as sre or dba (repeatable)");
         var owner = new Option<string?>("--owner")
         {
-            Description = "Person behind a service account; its approvals count as that person's",
+            Description = "Owner of the service account (the account's approvals are attributed to its owner)",
             HelpName = "NAME",
         };
         var expires = Duration("--expires-in", "Token lifetime; a negative value creates an expired token", "1h");

@@ -15,7 +15,7 @@ internal static class WorkerCheck
     {
         var check = new Option<bool>("--check")
         {
-            Description = "Show which worker features this machine supports and what is missing",
+            Description = "Check which worker features this machine supports and list any missing requirements",
         };
         var access = new Option<string?>("--host-access")
         {

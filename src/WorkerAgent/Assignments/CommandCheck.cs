@@ -75,7 +75,7 @@ internal sealed class CommandCheck(WorkerId worker, IStepPolicy policy, IStepDig
             step.Digest,
             step.Decision.Revision
         );
-        return string.Equals(token, expected, StringComparison.Ordinal) ? null : "the approval is not for this execution of the step";
+        return string.Equals(token, expected, StringComparison.Ordinal) ? null : "the approval does not apply to this execution of the step";
     }
 
     /// <summary>Rollbacks have none; with <c>final_only</c> a step is approved after it ran, unless it needs two approvals.</summary>

@@ -192,7 +192,7 @@ internal sealed partial class HttpAgentServer : IAgentServer
             var content = new byte[
                 answer.Content.Headers.ContentLength is { } length and <= InputFile.MaxBytes
                     ? (int)length
-                    : throw new IOException("its size is missing or too large")
+                    : throw new IOException("the reported file size is missing or too large")
             ];
             await using var stream = await answer.Content.ReadAsStreamAsync(limit.Token);
             await stream.ReadExactlyAsync(content, limit.Token);

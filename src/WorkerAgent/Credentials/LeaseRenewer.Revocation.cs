@@ -10,7 +10,7 @@ internal sealed partial class LeaseRenewer
 {
     private const int MaxReportAttempts = 10;
     private const string RevocationQueued =
-        "Vault revoked the token and will revoke its leases later; grant the worker update on sys/leases/revoke to confirm the revocation";
+        "Vault revoked the token and will revoke its leases later; grant the worker the 'update' capability on sys/leases/revoke to confirm the revocation";
 
     // Per Vault lease: null when the revocation is confirmed, otherwise why it failed.
     private readonly Dictionary<string, string?> _revocations = new(StringComparer.Ordinal);
@@ -39,7 +39,7 @@ internal sealed partial class LeaseRenewer
         if (lease.Source == CredentialSource.Local)
             return treeGone
                 ? Note(lease, LeaseChange.Revoked)
-                : Note(lease, LeaseChange.Unproven) with { Detail = "a process of the step could not be killed and may still hold it" };
+                : Note(lease, LeaseChange.Unproven) with { Detail = "one of the step's processes could not be killed and may still hold it" };
         var wasRead = _secrets.ContainsKey(lease.LeaseId);
         var wasAnswered = _revocations.TryGetValue(lease.LeaseId, out var leaseProblem);
         var expiry = _expired.GetValueOrDefault(lease.LeaseId);

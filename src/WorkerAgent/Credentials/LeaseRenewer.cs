@@ -229,7 +229,7 @@ internal sealed partial class LeaseRenewer(
         {
             await _session.Client.Revoke(_session.Token, id, cancellationToken);
             _plan.Set(lease.LeaseId, asked, 0);
-            throw new VaultException($"renewed for {seconds} s, but the maximum is {LongestSeconds} s, so the lease was revoked");
+            throw new VaultException($"Vault renewed the lease for {seconds} s, but the maximum is {LongestSeconds} s, so the lease was revoked");
         }
 
         _plan.Set(lease.LeaseId, asked, seconds);

@@ -64,7 +64,7 @@ internal sealed partial class CommandProcess
             }
 
             if (requiresNames && keeper.Names.FirstOrDefault(name => !KeptFile.IsPattern(name) && files.All(f => f.Name != name)) is { } missing)
-                problem ??= $"the step did not create the regular file {missing}, which is listed in keep";
+                problem ??= $"the step did not create the regular file {missing}, which is listed under 'keep'";
             return problem is null ? await keeper.Keep(files, step.Redactor, cancellationToken) : ([], problem);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)

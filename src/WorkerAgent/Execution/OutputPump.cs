@@ -135,7 +135,7 @@ internal sealed class OutputPump : IAsyncDisposable
         await Send();
         var limit = string.Create(CultureInfo.InvariantCulture, $"output limit of {_limitBytes} bytes reached");
         await Deliver((Status, null),
-            $"{limit}. The step is still running. Only the end of the remaining output is kept, and it is shown when the command finishes\n");
+            $"{limit}. The step is still running. Only the last part of any further output is kept; it will be shown when the command finishes\n");
     }
 
     private async ValueTask Put(OutputStream stream, string text)

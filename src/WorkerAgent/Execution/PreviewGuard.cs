@@ -79,6 +79,6 @@ internal sealed class PreviewGuard(CommandProcess commands, StepRun step, IStepO
         await pump.Say($"what would change now{(host is null ? "" : " on " + host)}:\n{now.StdoutTail.TrimEnd('\n')}\n");
         return StepEnd.NotRun(
             StepReason.DigestMismatch,
-                "the preview has changed since it was approved; the approved version is in the output of the preview before this step");
+                "the preview has changed since it was approved; to see the approved version, check the output of the preceding preview step");
     }
 }

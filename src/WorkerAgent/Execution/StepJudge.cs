@@ -35,7 +35,7 @@ internal static class StepJudge
             {
                 Outcome = StepOutcome.Unknown,
                 Reason = StepReason.SandboxError,
-                Detail = "a process of the step could not be killed",
+                Detail = "one of the step's processes could not be killed",
                 TreeGone = false,
             };
         var exitCode = marked is null ? exit.ExitCode : marked.ExitCode;

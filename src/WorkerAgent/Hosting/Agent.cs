@@ -277,7 +277,7 @@ public sealed partial class Agent : IAsyncDisposable
     private static partial void LogProven(ILogger logger, string profile, int probes);
 
     [LoggerMessage(3313, LogLevel.Warning,
-        "the status of sandbox profile {Profile} is {Problem}; steps that use it cannot start until a probe finishes")]
+        "the verification result for sandbox profile {Profile} is {Problem}; steps that use it cannot start until a probe finishes")]
     private static partial void LogOpen(ILogger logger, string profile, string problem);
 
     [LoggerMessage(3312, LogLevel.Error, "sandbox profile {Profile} failed verification: control {Control}, probe {Probe}: {Problem}")]

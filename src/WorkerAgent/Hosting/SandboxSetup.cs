@@ -8,7 +8,7 @@ namespace Cavra.Actors.WorkerAgent.Hosting;
 internal sealed record SandboxSetup(ISandboxLauncher Launcher, MachineControls Machine, ControlProofs Proofs, CgroupTree? Cgroups)
 {
     private const string Missing =
-        "bubblewrap (bwrap) is not installed, and it is required to run steps. Install it: apt-get install bubblewrap (Debian, Ubuntu) or dnf "
+        "bubblewrap (bwrap) is not installed but is required to run steps. Install it: apt-get install bubblewrap (Debian, Ubuntu) or dnf "
             + "install bubblewrap (Fedora).";
 
     /// <summary>Marks the sandboxes of one data folder.</summary>

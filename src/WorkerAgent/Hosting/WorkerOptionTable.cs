@@ -47,7 +47,7 @@ public static class WorkerOptionTable
             "--max-waiting",
             Text(Absent.MaxWaiting),
             "a number from 0 to 256",
-            "The maximum number of runs that stay assigned to this worker while they wait for a person and other runs need the worker."
+            "The maximum number of runs waiting for a person that can stay assigned to this worker when other runs need it."
         ),
         new(
             "CAVRA_WORKER__HOST_ACCESS",

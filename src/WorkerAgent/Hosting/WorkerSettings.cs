@@ -66,7 +66,7 @@ internal sealed record WorkerSettings
           --environments A,B      dev, staging, prod (default: {{{Default("--environments")}}})
           --segment NAME          network segment (default: {{{Default("--segment")}}})
           --max-concurrency N     maximum concurrent runs, 1 to 256 (default: {{{Default("--max-concurrency")}}})
-          --host-access LEVEL     step access to this machine: none, read (disks, processes, logs),
+          --host-access LEVEL     what steps can access on this machine: none, read (disks, processes, logs),
                                   or services (also restart units) (default: {{{Default("--host-access")}}})
           --config FILE           JSON settings file, e.g. {"Worker": {"Segment": "vpc-a"}, "Output": {"Limit": 1048576}}
           --log FILE              JSON log file (default: standard output)
@@ -75,7 +75,7 @@ internal sealed record WorkerSettings
           --check-sandbox [DIR]   list the sandbox profiles that this machine supports and test their isolation (no server required)
           --apparmor-profile      print the AppArmor profiles for apparmor_parser
 
-        Every setting is also an environment variable: CAVRA_WORKER__SEGMENT, CAVRA_OUTPUT__LIMIT, CAVRA_SANDBOX__MAC, CAVRA_SANDBOX__UID,
+        You can also use environment variables for all settings: CAVRA_WORKER__SEGMENT, CAVRA_OUTPUT__LIMIT, CAVRA_SANDBOX__MAC, CAVRA_SANDBOX__UID,
         CAVRA_SANDBOX__NETWORK_ALLOW, CAVRA_SANDBOX__PROOF_MAX_AGE, CAVRA_POLICY__DATA, CAVRA_REDACTION__PATTERNS, CAVRA_WORKERS__PING, CAVRA_LOG_LEVEL.
         Vault settings: CAVRA_VAULT__ADDRESS, __ROLE_ID, __SECRET_ID_FILE, __CLUSTER and others (docs/guides/credentials.md).
         Log sinks and levels per category: the Serilog section, reloaded on SIGHUP (docs/guides/logging.md).

@@ -35,7 +35,7 @@ internal static class CoreDumps
         var (soft, hard) = Limits();
         if ((soft, hard) == (None, None)) return null;
         if (hard == 0 && File.ReadAllText(Filter).Trim().Trim('0').Length == 0) return null;
-        return $"the core dump limits are {soft} and {hard}, not {None}";
+        return $"the soft and hard core dump limits are {soft} and {hard}, not {None}";
     }
 
     /// <summary>Tries to go back to 0, where a program of the host's would get the dump.</summary>

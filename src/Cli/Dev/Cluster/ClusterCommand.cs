@@ -57,7 +57,7 @@ internal static class ClusterCommand
 
     private static Command Status(CliContext context)
     {
-        var command = new Command("status", "Show the version of each server and worker, and which ones are blocking newer features");
+        var command = new Command("status", "Show the version of each server and worker, and which ones must be upgraded to enable newer features");
         return command.Acting(context, "admin", async call =>
         {
             var cluster = await call.Api.GetAsync("/api/v1/cluster", call.Stop);

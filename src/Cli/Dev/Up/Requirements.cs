@@ -19,6 +19,6 @@ internal static class Requirements
         using var process = Process.Start(new ProcessStartInfo("bash", [script, verb]) { UseShellExecute = false, RedirectStandardError = true })!;
         while (await process.StandardError.ReadLineAsync(CancellationToken.None) is { } line) await context.Error.WriteLineAsync(line);
         await process.WaitForExitAsync(CancellationToken.None);
-        if (process.ExitCode != 0) throw new CliFailureException($"`{verb}` cannot start until the requirements listed above are installed.");
+        if (process.ExitCode != 0) throw new CliFailureException($"`{verb}` cannot start until you install the requirements listed above.");
     }
 }

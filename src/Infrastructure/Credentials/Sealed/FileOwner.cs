@@ -36,7 +36,7 @@ internal static unsafe partial class FileOwner
         if (owner != EffectiveUser() && isMounted)
             return null;
         if (owner != EffectiveUser())
-            return $"{path} belongs to user {owner} and this process runs as {EffectiveUser()}: chown it, or run as its owner";
+            return $"{path} belongs to user {owner} but this process runs as user {EffectiveUser()}. Change the file's owner with chown, or run the process as its owner";
         return (mode & OthersMask) == 0
             ? null
             : $"{path} is accessible to other users (mode {Convert.ToString(mode & 0xFFF, 8)}). Run chmod 600 {path}, and replace the file if it may "

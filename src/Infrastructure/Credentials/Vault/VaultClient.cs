@@ -119,7 +119,7 @@ public sealed partial class VaultClient : IDisposable
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw new VaultException($"{_options.SecretFile} cannot be read, and it is required to log in to Vault");
+            throw new VaultException($"{_options.SecretFile} cannot be read (it is required to log in to Vault)");
         }
     }
 }

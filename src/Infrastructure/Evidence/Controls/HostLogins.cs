@@ -88,7 +88,7 @@ public sealed class HostLogins : Control, ILogConsumer
         _limits.Add("hosts that appear in neither a run nor a log, and entries that were removed from a host's log");
         if (_byTime > 0)
             _limits.Add($"the origin of {_byTime} logins that match a run only by time, user and host; use SSH certificates for an exact match");
-        if (_log.HasLocalTimes) _limits.Add("the time zone of log lines without one; they were read in the specified zone, or as UTC");
+        if (_log.HasLocalTimes) _limits.Add("the time zone of log lines that do not include one (the specified zone or UTC was assumed)");
     }
 
     private protected override void Judge(RunStory run)

@@ -28,7 +28,7 @@ internal sealed class LoginLog(DateTimeOffset before, TimeZoneInfo zone)
     /// <summary>What could not be read.</summary>
     public IEnumerable<LogProblem> Problems => _unlistedProblems == 0
         ? _problems
-        : _problems.Append(new($"{_unlistedProblems:N0} more lines or files, beyond the first {MaxProblems:N0}", null));
+        : _problems.Append(new($"{_unlistedProblems:N0} more lines or files could not be read (only the first {MaxProblems:N0} are listed)", null));
 
     /// <summary>Reads one file, or the output of one host.</summary>
     /// <param name="source">Its name in messages.</param>

@@ -34,14 +34,14 @@ internal sealed class RunLogReader(LoginLog log, TimeSpan clockTolerance)
                 foreach (var host in RunStory.Items(payload, "hosts")) states[RunStory.Text(host, "host")] = RunStory.Text(host, "state");
             }
             else if (RunStory.Member(payload, "truncated").ValueKind == JsonValueKind.True)
-                log.Report($"run {id}: the output of step {stored.StepNumber} was truncated. Read fewer hosts or days per run.");
+                log.Report($"run {id}: the output of step {stored.StepNumber} was truncated. Collect logs from fewer hosts or for fewer days in each run.");
         }
 
         foreach (var (host, output) in outputs) ReadOutput($"run {id}, {(host.Length > 0 ? host : "output")}", host, output, since);
         foreach (var (host, state) in states)
         {
             var (hasFailed, hasOutput) = (state != "succeeded", outputs.ContainsKey(host));
-            if (hasFailed && hasOutput) log.Report($"run {id} read only part of the log of {host}: the step's state there is {state}");
+            if (hasFailed && hasOutput) log.Report($"run {id} read only part of the log of {host}: the step's state on that host is {state}");
             if (_lastAttempts.GetValueOrDefault(host).Run < id) _lastAttempts[host] = (id, hasFailed && !hasOutput);
         }
     }

@@ -111,7 +111,7 @@ public sealed class EvidenceKey : ISigningKey, IDisposable
             key.Dispose();
             throw new CryptographicException(
                 $"{path} does not contain an EC P-256 private key in PEM format, so evidence cannot be signed. Restore the file from a backup, or "
-                    + "move it away to generate a new key.",
+                    + "move it elsewhere to generate a new key.",
                 e
             );
         }

@@ -54,7 +54,7 @@ internal sealed class VaultAuditLog(Func<VaultAuditEntry, bool> includes, Action
         else if (!_isFull)
         {
             _isFull = true;
-            Report($"the logs have more than {maxReads} reads, and the rest were skipped. Use --path, or an archive of a shorter period.");
+            Report($"the logs have more than {maxReads} reads, and the rest were skipped. Filter with --path, or use an archive that covers a shorter period.");
         }
     }
 }

@@ -53,7 +53,7 @@ internal sealed class SignedMembers
         if (trusted.FirstOrDefault(k => k.KeyId == keyId(manifest)) is not { } key)
         {
             var known = trusted.Count == 0 ? "none" : string.Join(", ", trusted.Select(k => k.KeyId));
-            _findings.Add(new(MemberNames.Manifest, $"is signed with key {keyId(manifest)}; trusted: {known}"));
+            _findings.Add(new(MemberNames.Manifest, $"is signed with key {keyId(manifest)}; trusted keys: {known}"));
             return (manifest, Verdict.NotTrusted);
         }
 

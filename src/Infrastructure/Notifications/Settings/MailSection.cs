@@ -28,7 +28,7 @@ internal static class MailSection
         if (hasTokens && password is not null) throw ConnectorSection.Wrong(section, "password_env", "cannot be combined with token_url");
         if (!hasTokens && user is null != password is null)
             throw ConnectorSection.Wrong(section, user is null ? "username_env" : "password_env",
-                "is required: user and password must be set together");
+                "is required: the username and password must be set together");
         if ((user is not null || hasTokens) && !tls)
             throw ConnectorSection.Wrong(section, "tls", "must be true: passwords and tokens are never sent unencrypted");
         ImmutableArray<string> to =

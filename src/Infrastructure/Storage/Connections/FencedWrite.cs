@@ -22,7 +22,7 @@ internal sealed class FencedWrite(DatabaseReads database)
             AppendOutcome.Committed => true,
             AppendOutcome.Conflict => false,
             _ => throw new StoreUnavailableException(
-                "The database did not confirm the change, so it may not have been saved. Check whether it was, and try again."),
+                "The database did not confirm the change, so it may not have been saved. Check the current state before you try again."),
         };
 
     internal async ValueTask<AppendOutcome> RunAsync(

@@ -7,7 +7,7 @@ internal static partial class HostLockLog
     [LoggerMessage(
         3060,
         LogLevel.Error,
-        "Another server took over the database while this server could not reach it ({Place}). Stop one of them: they cannot see each other's workers"
+        "Another server took over the database while this server could not reach it ({Place}). Stop one of the two servers, because they cannot see each other's workers"
     )]
     internal static partial void DatabaseShared(this ILogger logger, string place);
 }

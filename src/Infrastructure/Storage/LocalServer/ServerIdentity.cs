@@ -63,7 +63,7 @@ internal sealed record ServerIdentity(string UserName, int? UserId, int? GroupId
         if (stat.Output != $"directory|{UserName}|700")
             throw new StorageStartException(
                 "data_directory_unusable",
-                $"{directory} must be a directory owned by {UserName} with mode 0700, but is '{stat.Output}'. Remove it or correct it."
+                $"{directory} must be a directory owned by {UserName} with mode 0700, but is '{stat.Output}'. Remove it, or fix its owner and mode."
             );
     }
 

@@ -265,6 +265,6 @@ internal sealed partial class RetentionStore(DatabaseReads database) : IRetentio
             AppendOutcome.Committed => true,
             AppendOutcome.Conflict => false,
             _ => throw new StoreUnavailableException(
-                "The database did not confirm the hold, so it may not have been saved. Check whether it was, and try again."),
+                "The database did not confirm the hold, so it may not have been saved. Check the current state before you try again."),
         };
 }

@@ -94,7 +94,7 @@ internal static class DatabaseRoles
     private static StorageStartException Refused(NpgsqlConnection connection, DatabaseLayout layout, PostgresException error) =>
         new(
             "database_right_missing",
-            $"'{connection.UserName}' may not act as the roles {layout.Writer} and {layout.Reader} ({error.MessageText}). Give it CREATEROLE, or let an administrator run: "
+            $"'{connection.UserName}' is not allowed to assume the roles {layout.Writer} and {layout.Reader} ({error.MessageText}). Grant it CREATEROLE, or ask an administrator to run: "
                 + $"GRANT {layout.Writer}, {layout.Reader} TO {connection.UserName}; the roles must exist (CREATE ROLE {layout.Writer} LOGIN; CREATE ROLE {layout.Reader} LOGIN).",
             error
         );

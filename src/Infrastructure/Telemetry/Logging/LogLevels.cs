@@ -28,7 +28,7 @@ internal sealed class LogLevels
 
         minimum.RequireKnownKeys("Default", "Override");
         var (shorthand, standard) = (minimum.Value is { Length: > 0 } ? Parse(minimum) : null, ReadLevel(minimum.GetSection("Default")));
-        if (shorthand is not null && standard is not null) throw minimum.CreateError("has both a level and a Default. Remove one of them.");
+        if (shorthand is not null && standard is not null) throw minimum.CreateError("sets a level both directly and in 'Default'. Remove one of them.");
         levels._default = shorthand ?? standard ?? levels._default;
         foreach (var category in minimum.GetSection("Override").ReadChildren())
             levels._overrides[Normalize(category.Key)] = ReadLevel(category) ?? throw category.CreateError("needs a level, such as Debug.");

@@ -33,7 +33,7 @@ public sealed class MetricRegistry : IDisposable
         _listener.SetMeasurementEventCallback<long>(static (_, value, labels, family) => ((MetricFamily)family!).Take(value, labels));
         _listener.SetMeasurementEventCallback<double>(static (_, value, labels, family) => ((MetricFamily)family!).Take(value, labels));
         _listener.Start();
-        _unread = Meter.CreateCounter<long>("metrics_unread_total", description: "Number of times that a gauge failed to report its value");
+        _unread = Meter.CreateCounter<long>("metrics_unread_total", description: "Number of times a gauge failed to report its value");
         _unread.Add(0);
     }
 

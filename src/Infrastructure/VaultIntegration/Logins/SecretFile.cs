@@ -24,7 +24,7 @@ internal static class SecretFile
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw new VaultException($"{path} ({setting}) cannot be read: check that it exists and that this process may read it");
+            throw new VaultException($"{path} ({setting}) cannot be read: check that it exists and that this process has permission to read it");
         }
     }
 

@@ -61,7 +61,7 @@ internal sealed class TokenFileIdentity(VaultOptions options, string path, strin
         {
             // 400: a root token, a batch token or another token that is not renewable.
             _renewAt = error.Status == 400 ? DateTimeOffset.MaxValue : now + RetryInterval;
-            return $"the token in {setting} was not renewed, so replace it if it expires: {error.Message}";
+            return $"the token in {setting} was not renewed and must be replaced if it expires: {error.Message}";
         }
     }
 }

@@ -113,7 +113,7 @@ internal sealed class SqlProgram
         }
         catch (Exception error) when (error is not (DbException or OperationCanceledException))
         {
-            await Console.Error.WriteLineAsync($"the rest of the rows cannot be shown: {error.Message}");
+            await Console.Error.WriteLineAsync($"the remaining rows cannot be shown: {error.Message}");
         }
     }
 

@@ -15,7 +15,7 @@ internal static class MachineLock
         {
             if (TryTake(path) is { } held) return held;
             if (TimeProvider.System.GetElapsedTime(started) > Limit)
-                throw new MachineException("demo_busy", $"Another command has locked the demo hosts for {Limit.TotalMinutes:0} minutes ({path}).");
+                throw new MachineException("demo_busy", $"The demo hosts are still locked by another command after {Limit.TotalMinutes:0} minutes ({path}).");
             await timer.WaitForNextTickAsync(cancellationToken);
         }
     }
