@@ -31,13 +31,13 @@ internal static class HostSettings
     public static readonly Setting AdminGroups = Groups("ADMIN");
     public static readonly Setting AuditorGroups = Groups("AUDITOR");
     public static readonly Setting ConsoleClient = new("CONSOLE:CLIENT_ID", "", "text",
-        "The console's client ID at the identity provider, which enables single sign-on. Default: users paste a token.");
+        "The console's client ID at the identity provider. Setting it enables single sign-on; otherwise, users sign in by pasting a token.");
     public static readonly Setting ConsoleSecret = new("CONSOLE:CLIENT_SECRET_FILE", "", "a path",
         "File that contains the console's client secret, if the identity provider requires one.");
     public static readonly Setting ConsoleScope = new("CONSOLE:SCOPE", "openid", "space-separated scopes",
         "Scopes that the console requests from the identity provider.");
     public static readonly Setting AgentClients = new("AGENTS:CLIENTS", "", "comma-separated client IDs",
-        "Client IDs at the identity provider that users' AI agents sign in with (docs/guides/ai-agents.md).");
+        "Client IDs that users' AI agents use to sign in to the identity provider (docs/guides/ai-agents.md).");
     public static readonly Setting AgentScope = new("AGENTS:SCOPE", "openid", "space-separated scopes",
         "Scopes that AI agents request from the identity provider.");
     public static readonly Setting<int> RateLimit = Setting.Number("API:RATE_LIMIT", 500, 1, 1_000_000,
@@ -49,7 +49,7 @@ internal static class HostSettings
     public static readonly Setting TrustedProxies = new("API:TRUSTED_PROXIES", "", "comma-separated IP addresses and networks such as 10.1.0.0/16",
         "Proxies whose X-Forwarded-For and X-Forwarded-Proto headers are trusted (docs/guides/install.md).");
     public static readonly Setting SandboxMac = new("SANDBOX:MAC", "", "available",
-        "Allows prod-critical steps on a kernel without AppArmor. Workers also read this option and the next two.");
+        "Allows prod-critical steps on a kernel without AppArmor. Workers also read the SANDBOX options.");
     public static readonly Setting SandboxUser = new("SANDBOX:UID", $"{AgentOptions.Default.StepUserId}", "an unused user ID",
         "User ID that steps run as when the worker runs as root.");
     public static readonly Setting SandboxNetwork = new("SANDBOX:NETWORK_ALLOW", "", "comma-separated networks such as 10.1.0.0/16",
@@ -65,5 +65,5 @@ internal static class HostSettings
 
     private static Setting Groups(string role) => new($"ROLES:{role}", "",
         "groups, separated by commas (or by semicolons if the names contain commas)",
-        $"Groups that have the {role.ToLowerInvariant()} role. If any of these five options is set, roles come only from these options.");
+        $"Groups that have the {role.ToLowerInvariant()} role. If any ROLES option is set, roles are assigned only through the ROLES options.");
 }

@@ -8,15 +8,15 @@ internal static class VaultSettings
     private static readonly Setting[] Login =
     [
         new("VAULT:AUTH_MOUNT", "", "text", "Mount path of the auth method. Default: the method's name."),
-        new("VAULT:ROLE_ID", "", "text", "approle: the role ID."),
-        new("VAULT:SECRET_ID_FILE", "", "a path", "approle: file that contains the secret ID, read at every login. It must have mode 0600."),
-        new("VAULT:ROLE", "", "text", "kubernetes, jwt, aws: the role. cert: the certificate's name in Vault, optional."),
+        new("VAULT:ROLE_ID", "", "text", "For approle auth: the role ID."),
+        new("VAULT:SECRET_ID_FILE", "", "a path", "For approle auth: file that contains the secret ID, read at every login. It must have mode 0600."),
+        new("VAULT:ROLE", "", "text", "For kubernetes, jwt and aws auth: the role name. For cert auth: the certificate's name in Vault (optional)."),
         new("VAULT:JWT_FILE", "", "a path",
-            "jwt, kubernetes: file that contains the token, read at every login. Default for kubernetes: the pod's token."),
-        new("VAULT:CLIENT_CERT_FILE", "", "a path", "cert: PEM file with the client certificate and its chain, read at every login."),
-        new("VAULT:CLIENT_KEY_FILE", "", "a path", "cert: PEM file with the client certificate's private key."),
-        new("VAULT:LOGIN_PATH", "", "text", "endpoint: login path relative to v1/, such as auth/azure/login."),
-        new("VAULT:LOGIN_FILE", "", "a path", "endpoint: file that contains the JSON request body, read at every login."),
+            "For jwt and kubernetes auth: file that contains the token, read at every login. Default for kubernetes: the pod's token."),
+        new("VAULT:CLIENT_CERT_FILE", "", "a path", "For cert auth: PEM file with the client certificate and its chain, read at every login."),
+        new("VAULT:CLIENT_KEY_FILE", "", "a path", "For cert auth: PEM file with the client certificate's private key."),
+        new("VAULT:LOGIN_PATH", "", "text", "For endpoint auth: login path relative to v1/, such as auth/azure/login."),
+        new("VAULT:LOGIN_FILE", "", "a path", "For endpoint auth: file that contains the JSON request body, read at every login."),
     ];
 
     /// <summary>All of them, in the order of the docs.</summary>
@@ -34,11 +34,11 @@ internal static class VaultSettings
         new("VAULT:TIMEOUT", "10s", "1s to 60s", "Timeout for each Vault request."),
         new("VAULT:AUTH", "approle", "approle, kubernetes, jwt, cert, aws or endpoint", "The worker's auth method."),
         .. Login,
-        new("VAULT:AWS_STS_ENDPOINT", "", "an https URL", "aws: the STS endpoint that Vault uses. Required."),
-        new("VAULT:AWS_REGION", "", "text", "aws: the signing region. Default: the one in the STS endpoint's name, or us-east-1."),
-        new("VAULT:AWS_SERVER_ID", "", "text", "aws: the auth method's `iam_server_id_header_value`."),
-        new("VAULT:AWS_CONTAINER_ENDPOINT", "", "a URL", "aws: the ECS credential endpoint. Default: not used."),
-        new("VAULT:AWS_METADATA_ENDPOINT", "", "a URL", "aws: the EC2 instance metadata service. Default: not used."),
+        new("VAULT:AWS_STS_ENDPOINT", "", "an https URL", "For aws auth: the STS endpoint that Vault uses. Required."),
+        new("VAULT:AWS_REGION", "", "text", "For aws auth: the signing region. Default: the one in the STS endpoint's name, or us-east-1."),
+        new("VAULT:AWS_SERVER_ID", "", "text", "For aws auth: the auth method's `iam_server_id_header_value`."),
+        new("VAULT:AWS_CONTAINER_ENDPOINT", "", "a URL", "For aws auth: the ECS credential endpoint. Default: not used."),
+        new("VAULT:AWS_METADATA_ENDPOINT", "", "a URL", "For aws auth: the EC2 instance metadata service. Default: not used."),
         new(
             "VAULT:SERVER:AUTH",
             "",
@@ -46,8 +46,8 @@ internal static class VaultSettings
             "The server's auth method. Default: approle if any other SERVER option is set."
         ),
         .. Login.Select(setting =>
-            setting with { Key = setting.Key.Insert("VAULT:".Length, "SERVER:"), Meaning = $"Like `{setting.Variable}`, for the server's login." }),
-        new("VAULT:SERVER:TOKEN_FILE", "", "a path", "token: file that contains the server's token, read for every request."),
+            setting with { Key = setting.Key.Insert("VAULT:".Length, "SERVER:"), Meaning = $"Same as `{setting.Variable}`, but for the server's login." }),
+        new("VAULT:SERVER:TOKEN_FILE", "", "a path", "For token auth: file that contains the server's token, read for every request."),
         new("VAULT:REVOKER_TOKEN_FILE", "", "a path",
             "Server only: file with a token for revoking the leases of lost workers. Default: the server's login."),
         new("VAULT:SSH_ROLE", "", "MOUNT/ROLE, where {tenant} is replaced by the tenant name",

@@ -23,7 +23,7 @@ internal sealed class InvestigationTools(InnerRequests api, RunFollower follower
         [Description("The ticket ID, e.g. INC-1234.")] string ticket_id,
         [Description("One or two sentences for the approvers: what you observed and what you expect to happen.")] string reason,
         [Description("Up to 20 commands. The run stops at the first failure.")] CommandToRun[] commands,
-        [Description("The environment profile, e.g. dev-flex, staging-standard or prod-standard. Required in the first call for a ticket.")]
+        [Description("The environment profile, e.g. dev-flex, staging-standard or prod-standard. Required on the first call for a ticket.")]
             string? environment_profile = null,
         [Description("An idempotency key that you choose. Retrying with the same key does not run the commands again.")]
             string? request_id = null,
@@ -72,11 +72,11 @@ internal sealed record CommandToRun
     public string[]? Hosts { get; init; }
 
     /// <summary>What undoes it.</summary>
-    [JsonPropertyName("rollback"), Description("For a change: the shell command that rolls it back.")]
+    [JsonPropertyName("rollback"), Description("If the command makes a change, the shell command that rolls it back.")]
     public string? Rollback { get; init; }
 
     /// <summary>Why nothing does.</summary>
-    [JsonPropertyName("no_rollback"), Description("For an irreversible change: why it cannot be rolled back.")]
+    [JsonPropertyName("no_rollback"), Description("If the change is irreversible, the reason why it cannot be rolled back.")]
     public string? NoRollback { get; init; }
 
     /// <summary>As the API takes it.</summary>

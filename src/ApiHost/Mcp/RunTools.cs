@@ -85,7 +85,7 @@ internal sealed class RunTools(InnerRequests api, RunFollower follower)
     }
 
     [McpServerTool(Name = "read_output", Title = "Read a step's output", ReadOnly = true, OpenWorld = false)]
-    [Description("Returns a step's output with secrets masked: the last 32 KiB, or from a given offset.")]
+    [Description("Returns the last 32 KiB of a step's output, or the output from a given offset. Secrets are masked.")]
     public async Task<CallToolResult> Output(
         [Description("The run ID.")] long run,
         [Description("The step number, starting at 1.")] long step,
@@ -116,7 +116,7 @@ internal sealed class RunTools(InnerRequests api, RunFollower follower)
 
     [McpServerTool(Name = "cancel_run", Title = "Cancel a run", Destructive = true, Idempotent = true, OpenWorld = false)]
     [Description("Cancels a run immediately. Completed steps are not rolled back.")]
-    public async Task<CallToolResult> Cancel([Description("The run ID.")] long run, [Description("Why.")] string reason)
+    public async Task<CallToolResult> Cancel([Description("The run ID.")] long run, [Description("The reason for cancelling.")] string reason)
     {
         var answer = await api.Post(Executions + "/{id}/cancel", new JsonObject { ["reason"] = reason }, ("id", Text(run)));
         return answer.IsGood ? ToolAnswer.Of(RunSummary.Of(answer.Json)) : ToolAnswer.Refused(answer);

@@ -51,7 +51,7 @@ internal sealed class RunbookTools(InnerRequests api)
     public async Task<CallToolResult> Propose(
         [Description("The runbook ID, e.g. rb-rotate-logs.")] string runbook_id,
         [Description("The complete runbook in YAML, in the format that read_runbook returns.")] string source,
-        [Description("Why the runbook is needed, for the admins who review it.")] string reason)
+        [Description("Why the runbook is needed. Shown to the admins who review it.")] string reason)
     {
         var answer = await api.Post(
             "/api/v1/runbook-proposals",

@@ -86,7 +86,7 @@ internal sealed class AgentRoutes(
         group.Post(
             "/{worker_id}/certificates",
             leases.Certify,
-            new RouteDoc("Get SSH certificates for the worker's current step. They allow only the approved script")
+            new RouteDoc("Get SSH certificates for the worker's current step. The certificates can run only the approved script")
             {
                 AnswerExample = """{"certificates":["ecdsa-sha2-nistp256-cert-v01@openssh.com AAAA"]}""",
                 Body = new("CertificateRequest", static body => AgentLeases.Login(body)),
@@ -114,7 +114,7 @@ internal sealed class AgentRoutes(
         group.Put(
             "/{worker_id}/sessions/{id}/kept-files/{sha256}",
             files.Keep,
-            new RouteDoc("Upload up to 1 MiB of an artifact. An empty chunk starts the upload, and completes it once all bytes are stored")
+            new RouteDoc("Upload up to 1 MiB of an artifact. Send an empty chunk to start the upload, and another to complete it after all bytes are stored")
             {
                 BodyTypes = ["application/octet-stream"],
                 Query =
@@ -135,7 +135,7 @@ internal sealed class AgentRoutes(
                 [
                     new("channel",
                         "The channel ID from the previous response. Omit it to open a new channel, which replaces the worker's existing one"),
-                    new("since", "The 'next' value from the previous response, which acknowledges its frames", false, Field.Integer),
+                    new("since", "The 'next' value from the previous response. Sending it acknowledges the frames in that response", false, Field.Integer),
                     new("wait", "Seconds to wait for a frame, from 0 to 60. The server may respond sooner", false, Field.Integer),
                 ],
                 AnswerExample =

@@ -18,14 +18,14 @@ internal sealed class Registrations(AgentClients clients, ApiSettings settings)
     private const int MaxHeld = WorkerRequests.MaxConcurrency;
 
     private static readonly TableShape LabelShape = new(
-        "Free-form labels. max_waiting is the number of additional runs that the worker can hold while they wait for a person. resumes: "
-            + "true means that it resumes those runs after a restart",
+        "Free-form labels. 'max_waiting' is the number of additional runs that the worker can hold while they wait for a person. Setting 'resumes' to "
+            + "true means that the worker resumes those runs after a restart",
         new TextShape("", MaxName, AllowEmpty: true),
         MaxItems,
         new TextShape("", MaxName));
 
     private static readonly ListShape HeldShape = new(
-        "The runs that the worker holds. waits: true marks a run whose command is queued because max_concurrency commands are running",
+        "The runs that the worker holds. 'waits' is true if a run's command is queued because the worker has reached 'max_concurrency'",
         new MapShape(
             "",
             new("session_id", new IntegerShape("The run ID", 1, long.MaxValue), true),
@@ -85,7 +85,7 @@ internal sealed class Registrations(AgentClients clients, ApiSettings settings)
             Capabilities = [.. body.Names("capabilities",
                 "The capabilities that the worker offers to steps", MaxItems, MaxName, required: true) ?? []],
             NetworkSegment = body.Name("network_segment", "The network segment", MaxName, required: true) ?? "",
-            Environments = [.. body.Several<TargetEnvironment>("environments", "The environments served", 3, MaxName, "each item", required: true)],
+            Environments = [.. body.Several<TargetEnvironment>("environments", "The environments that the worker serves", 3, MaxName, "each item", required: true)],
             MaxConcurrency = body.Integer("max_concurrency", "Maximum number of concurrent runs (default: 1)", 1, MaxConcurrency) ?? 1,
             Version = body.Name("version", "The worker version", MaxName),
             Labels = Labels(body),

@@ -35,7 +35,7 @@ public sealed class HookEditor(IHookStore store, IHookDirectory directory, HookS
 
     /// <inheritdoc/>
     protected override string WhyConflict(string name, StoredHook? before, long seen) =>
-        $"Webhook {name} has a different version. Reload it and try again.";
+        $"Webhook {name} has changed since you loaded it. Reload it and try again.";
 
     /// <inheritdoc/>
     protected override long NextVersion(StoredHook? before, Registry<StoredHook> registry) => (before?.Version ?? 0) + 1;

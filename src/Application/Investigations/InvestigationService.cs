@@ -38,7 +38,7 @@ public sealed class InvestigationService(
         if (format.Level < FormatLevel.Fourth)
         {
             return Edit<Investigation>.Refused(
-                "cluster_upgrading", "Investigations need all servers and workers to be upgraded first; see GET /api/v1/cluster.");
+                "cluster_upgrading", "Investigations are unavailable until all servers and workers are upgraded; see GET /api/v1/cluster.");
         }
 
         // If two people open one concurrently, the second attempt joins the winner's.
@@ -49,7 +49,7 @@ public sealed class InvestigationService(
             if (await TryCreateAsync(author, request, cancellationToken) is { } created) return created;
         }
 
-        return Edit<Investigation>.Refused("unavailable", "The investigation was opened and closed at the same moment; try again.");
+        return Edit<Investigation>.Refused("unavailable", "Another request opened or closed the investigation at the same time. Try again.");
     }
 
     /// <summary>Adds the actor to the participants.</summary>

@@ -97,7 +97,7 @@ internal sealed class MadeUpSurroundings(IScheduleStore schedules, IHookStore ho
             ReviewDueAt = at.AddMinutes(3).AddDays(1),
             ReviewedBy = "auditor",
             ReviewedAt = at.AddHours(9),
-            Notes = "Use was justified. We now keep two approvers on call.",
+            Notes = "The access was justified. We now keep two approvers on call.",
         };
         await emergencies.Save(new(item, 1), [Row(at, "break_glass.confirm", "break_glass:" + item.BreakGlassId)], []);
     }

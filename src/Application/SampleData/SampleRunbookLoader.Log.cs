@@ -8,9 +8,9 @@ public sealed partial class SampleRunbookLoader
     private partial void Refused(string runbookId, string reason);
 
     [LoggerMessage(5620, LogLevel.Warning,
-        "{File} has changed and was not loaded: {Author} stored version {Version} of {RunbookId}, which is not from that file. `cavra runbook apply` loads it")]
+        "{File} has changed but was not loaded because {Author} saved version {Version} of {RunbookId} from a different source. To load the file, run `cavra runbook apply`")]
     private partial void Kept(string runbookId, int version, string author, string file);
 
-    [LoggerMessage(5616, LogLevel.Warning, "Sample runbook {RunbookId} could not be stored; the next start tries again")]
+    [LoggerMessage(5616, LogLevel.Warning, "Sample runbook {RunbookId} could not be stored; will retry on the next startup")]
     private partial void Missed(Exception error, string runbookId);
 }

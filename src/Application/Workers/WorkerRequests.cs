@@ -38,8 +38,8 @@ public static class WorkerRequests
     public static string? FindInvalidField(AgentRegistration? request) => request switch
     {
         null => "the registration is missing",
-        _ when !AreNames(request.Capabilities) => $"capabilities must be at most {MaxItems} names of {NameRule}",
-        _ when !AreNames(request.Sandbox) => $"sandbox must be at most {MaxItems} names of {NameRule}",
+        _ when !AreNames(request.Capabilities) => $"capabilities must be at most {MaxItems} names, each of {NameRule}",
+        _ when !AreNames(request.Sandbox) => $"sandbox must be at most {MaxItems} names, each of {NameRule}",
         _ when !IsName(request.NetworkSegment, MaxName) => $"network_segment must be {NameRule}",
         _ when request.Version is not null && !IsName(request.Version, MaxName) => $"version must be {NameRule}",
         _ when request.Environments.IsDefaultOrEmpty || request.Environments.Length > 3 || !request.Environments.All(Enum.IsDefined) =>

@@ -64,7 +64,7 @@ internal sealed partial class HookReceiverGrain
     private async Task EndSilent(ReceivedAlerts received, HookRun run, AlertRuns runs, DateTimeOffset now)
     {
         var reason =
-            $"the alert has not been resent for {HookTimes.LongestSilence.TotalHours} hours: it was silenced, or its resolution was not delivered";
+            $"the alert has not been resent for {HookTimes.LongestSilence.TotalHours} hours: either it was silenced or its resolution was not delivered";
         if (await Cancel(received, run.SessionId, reason)) runs.Resolve(run, now);
         // A run that executes is looked at again after the same time.
         else runs.Hear(run, now);

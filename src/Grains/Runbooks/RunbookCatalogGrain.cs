@@ -308,7 +308,7 @@ internal sealed partial class RunbookCatalogGrain(
     private static Refusal ProfileNotDerivable(Runbook runbook) => Refusal.Of(
         "environment_profile_not_derivable",
         $"{runbook.RunbookId} supports several environments "
-            + $"({string.Join(", ", runbook.Environments.Select(e => e.WireName()))}). Select one with environment_profile.");
+            + $"({string.Join(", ", runbook.Environments.Select(e => e.WireName()))}). Select one with 'environment_profile'.");
 
     private RunbookDocument? Newest(string id) => _newest.GetValueOrDefault(id)?.Document ?? _outdated.GetValueOrDefault(id).Document;
 
@@ -338,9 +338,9 @@ internal sealed partial class RunbookCatalogGrain(
         refusal = Refusal.Of(
             "runbook_not_derivable",
             fitting.Count == 0
-                ? $"No runbook's match rule matches ticket {request.TicketId}. Specify a runbook with runbook_id."
+                ? $"No runbook has a match rule for ticket {request.TicketId}. Specify a runbook with 'runbook_id'."
                 : $"Several runbooks match ticket {request.TicketId} "
-                    + $"({string.Join(", ", fitting.Select(e => e.Document.RunbookId).Take(10))}). Specify one with runbook_id."
+                    + $"({string.Join(", ", fitting.Select(e => e.Document.RunbookId).Take(10))}). Specify one with 'runbook_id'."
         );
         return null;
     }

@@ -19,7 +19,7 @@ internal static partial class SessionLog
     )]
     public static partial void Unavailable(ILogger log, SessionId sessionId, long seq);
 
-    [LoggerMessage(2044, LogLevel.Debug, "Run {SessionId}: removed an unreachable subscriber, which will resubscribe")]
+    [LoggerMessage(2044, LogLevel.Debug, "Run {SessionId}: removed an unreachable subscriber; it will need to resubscribe")]
     public static partial void FollowerRemoved(ILogger log, Exception e, SessionId sessionId);
 
     [LoggerMessage(2045, LogLevel.Warning, "Run {SessionId}: rejected the action because the audit log could not be written")]

@@ -44,7 +44,7 @@ public sealed class CommitTaker(
         foreach (var (digest, archive) in content.Archives)
         {
             if (!await files.Save(source.Tenant, digest, archive, cancellationToken))
-                throw new SourceException("files_full", "The tenant's file storage quota is used up.", content.Commit);
+                throw new SourceException("files_full", "The tenant's file storage quota has been reached.", content.Commit);
         }
 
         var command = new TakeRunbooks(source.Name, content.Commit.Id, content.Files)

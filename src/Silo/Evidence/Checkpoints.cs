@@ -202,7 +202,7 @@ internal sealed partial class Checkpoints(
     [LoggerMessage(9500, LogLevel.Error, "Checkpoints are postponed until signing works again. {Problem}")]
     private partial void LogNotSigned(string problem);
 
-    [LoggerMessage(9501, LogLevel.Information, "Evidence signing works again. Anchored {Runs} postponed runs.")]
+    [LoggerMessage(9501, LogLevel.Information, "Evidence signing has recovered. Anchored {Runs} postponed runs.")]
     private partial void LogSigningResumed(int runs);
 
     [LoggerMessage(2211, LogLevel.Error, "Cannot write the anchor file; {Heads} chain heads are postponed to the next checkpoint")]

@@ -99,7 +99,7 @@ public static class SiloProgram
         var role = setting.Value(configuration);
         if (SupportsRole(role)) return;
         var remedy = role == ClusterRole.Worker
-            ? "To run steps, start a worker (cavra-worker), or the API host program (Cavra.Actors.ApiHost) with this role."
+            ? "To run steps, start a worker (cavra-worker), or start the API host program (Cavra.Actors.ApiHost) with this role."
             : "For this role, start the API host (the cavra-host service or image, or Cavra.Actors.ApiHost).";
         throw new SettingException(setting.Variable, $"is '{setting.Text(configuration)}', but {Name} supports only 'silo' and 'database'. {remedy}");
     }

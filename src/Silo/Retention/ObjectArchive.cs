@@ -45,7 +45,7 @@ internal sealed class ObjectArchive(ObjectStore store, TimeProvider time) : IEvi
         if (!location.StartsWith(Root, StringComparison.Ordinal)) return null;
         var answer = await Send(HttpMethod.Get, location, NoContent, null, cancellationToken);
         if (answer.IsSuccessStatusCode) return await answer.Content.ReadAsStreamAsync(cancellationToken);
-        using (answer) return answer.StatusCode == HttpStatusCode.NotFound ? null : throw Refused(answer, "could not return");
+        using (answer) return answer.StatusCode == HttpStatusCode.NotFound ? null : throw Refused(answer, "could not retrieve");
     }
 
     public void Dispose() => _client.Dispose();

@@ -204,7 +204,7 @@ internal sealed partial class RetentionSweeper(
     [LoggerMessage(5531, LogLevel.Error, "Could not archive run {SessionId}; none of its data was deleted")]
     private partial void LogNotArchived(Exception error, SessionId sessionId);
 
-    [LoggerMessage(5533, LogLevel.Debug, "Could not notify the grain of run {SessionId} that its events were deleted; it will deactivate when idle")]
+    [LoggerMessage(5533, LogLevel.Debug, "Could not notify the grain for run {SessionId} that its events were deleted; it will deactivate when idle")]
     private partial void LogNotForgotten(Exception error, SessionId sessionId);
 
     [LoggerMessage(5622, LogLevel.Warning, "Could not clean up after an interrupted archive operation; the next sweep will retry")]

@@ -100,7 +100,7 @@ internal sealed partial class SessionArchiver(
     [LoggerMessage(
         5621,
         LogLevel.Warning,
-        "Could not delete {Location} from the archive. It was left by an interrupted archive operation and belongs to no run"
+        "Could not delete {Location} from the archive. It was left behind by an interrupted archive operation and does not belong to any run"
     )]
     private partial void LogKept(string location);
 }

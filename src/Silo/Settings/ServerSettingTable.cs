@@ -10,7 +10,7 @@ public static class ServerSettingTable
     public static readonly Setting Data = new("DATA", DataDirectory.DefaultName, "a path",
         "Data directory for the built-in PostgreSQL database, keys, journals and dev.json.");
     public static readonly Setting Host = new("HOST", "", "1 to 64 lowercase letters, digits and hyphens",
-        "Name of this process, used in the file names NAME.log and dev-NAME.json. Default: api, the machine name in a "
+        "Name of this process, used in the file names NAME.log and dev-NAME.json. Default: 'api' on a single server, the machine name in a "
             + "cluster, or silo-MACHINE for cavra-silo.");
     public static readonly Setting<IPAddress> ApiAddress = Setting.Address(
         "API_ADDRESS", "an IP address of this machine, or 0.0.0.0 for all interfaces",

@@ -99,7 +99,7 @@ public record Setting(string Key, string Default, string Bounds, string Meaning)
         DurationText.TryParse(text, out var duration) && duration >= Length(min) && duration <= Length(max) ? duration : throw setting.Wrong(text);
 
     private static TimeSpan Length(string bound) =>
-        DurationText.TryParse(bound, out var length) ? length : throw new InvalidOperationException($"{bound} is no duration");
+        DurationText.TryParse(bound, out var length) ? length : throw new InvalidOperationException($"{bound} is not a valid duration");
 
     private static long? Bytes(string? text)
     {

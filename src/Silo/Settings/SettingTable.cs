@@ -28,7 +28,7 @@ public static class SettingTable
         "How long before an approval expires to remind approvers, capped at half the timeout. 0s disables the reminder.");
     public static readonly Setting<IReadOnlyList<TimeSpan>> RemindAfter = Setting.Durations("QUESTIONS:REMIND_AFTER",
         string.Join(',', Sessions.QuestionReminders.Select(DurationText.Format)), "0s", "30d",
-        "When to send reminders for an unanswered manual step, measured from when it was asked. 0s disables reminders.");
+        "When to send reminders for an unanswered manual step, measured from when the step started waiting. 0s disables reminders.");
     public static readonly Setting<TimeSpan> AckTimeout = Setting.Duration("ASSIGNMENT:ACK_TIMEOUT", DurationText.Format(Sessions.AckTimeout),
         "10ms", "5m", "Timeout for a worker to acknowledge an assignment.");
     public static readonly Setting<IReadOnlyList<TimeSpan>> Backoff = Setting.Durations("ASSIGNMENT:BACKOFF",
@@ -47,7 +47,7 @@ public static class SettingTable
     public static readonly Setting<TimeSpan> FailoverGrace = Setting.Duration("WORKERS:FAILOVER_GRACE", DurationText.Format(Workers.FailoverGrace),
         "10ms", "1h", "Grace period for a worker to reconnect before its runs treat it as lost.");
     public static readonly Setting<TimeSpan> Checkpoint = Setting.Duration("EVIDENCE:CHECKPOINT", "5s", "100ms", "1h",
-        "How often changed runs are anchored (docs/guides/evidence.md).");
+        "How often the hash chains of updated runs are anchored (docs/guides/evidence.md).");
     public static readonly Setting EvidenceKey = new("EVIDENCE:KEY", "", "a path",
         "EC P-256 private key (PEM) that signs evidence. Must be the same on all servers. Default: a key stored encrypted in the database.");
     public static readonly Setting KeyFile = new("SECRETS:KEY_FILE", "", "a path",
@@ -100,12 +100,12 @@ public static class SettingTable
     public static readonly Setting<TimeSpan> KeptFileLifetime = Setting.Duration("KEPT_FILES:AGE", "", "1h", "366d",
         "How long to keep artifacts. Default: until the run's output is deleted.");
     public static readonly Setting<Membership> ClusterMembership = Setting.OneOf("CLUSTER:MEMBERSHIP", Membership.None,
-        "Membership store that silos use to discover each other. Use none for a single server. For roles other than both, the default is "
-            + "redis if CAVRA_CLUSTER__REDIS is set, and postgres otherwise.");
+        "Membership store that silos use to discover each other. Use 'none' for a single server. If the role is not 'both', the default is "
+            + "'redis' when CAVRA_CLUSTER__REDIS is set, and 'postgres' otherwise.");
     public static readonly Setting ClusterRedis = new("CLUSTER:REDIS", "", "a Redis connection string such as redis:6379,ssl=true",
         "Redis server for cluster membership. If the string contains a password, set it in the --config file with mode 0600.");
     public static readonly Setting<ClusterRole> ClusterRole = Setting.OneOf("CLUSTER:ROLE", Settings.ClusterRole.Both,
-        "Role of this process (docs/guides/cluster.md). cavra-silo defaults to silo and also accepts database.");
+        "Role of this process (docs/guides/cluster.md). For cavra-silo, the role is 'silo' (default) or 'database'.");
     public static readonly Setting ClusterId = new("CLUSTER:ID", "cavra", "1 to 100 letters, digits, - and _", "Name of the cluster.");
     public static readonly Setting<IPAddress> ClusterAddress = Setting.Address("CLUSTER:ADDRESS", "an IP address of this machine",
         "Address at which other silos and clients reach this silo.");

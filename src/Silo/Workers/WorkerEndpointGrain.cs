@@ -166,7 +166,7 @@ internal sealed partial class WorkerEndpointGrain(
         }
     }
 
-    [LoggerMessage(9300, LogLevel.Warning, "A call from worker {WorkerId} could not be served: {Problem}")]
+    [LoggerMessage(9300, LogLevel.Warning, "A call from worker {WorkerId} could not be processed: {Problem}")]
     private partial void LogUnavailable(string workerId, string problem);
 
     [LoggerMessage(9301, LogLevel.Error, "A call from worker {WorkerId} failed")]

@@ -12,13 +12,13 @@ internal static class AccountBody
     /// <summary>The account and the version that it replaces; what is wrong is noted in the body.</summary>
     public static (ServiceAccount Account, long? Version) Read(string name, JsonBody body, Actor by, DateTimeOffset now)
     {
-        var kind = body.OneOf<AccountKind>("kind", "'account' for a script or service, 'agent' for an AI agent", required: true);
+        var kind = body.OneOf<AccountKind>("kind", "The account type: 'account' for a script or service, or 'agent' for an AI agent", required: true);
         var account = new ServiceAccount
         {
             Name = name,
             Kind = kind ?? default,
             Owner = body.Name("owner",
-                "The person responsible for the account, who cannot approve its runs (default: the caller)", AccountRules.MaxOwner)
+                "The person responsible for the account (default: the caller). This person cannot approve the account's runs", AccountRules.MaxOwner)
                 ?? by.Person,
             Team = body.Name("team", "The team to contact about this account", AccountRules.MaxOwner),
             Description = body.MaskedText("description", "The purpose of the account", AccountRules.MaxText),

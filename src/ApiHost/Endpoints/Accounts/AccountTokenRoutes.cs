@@ -44,7 +44,7 @@ internal sealed class AccountTokenRoutes(AccountEditor editor, WallClock clock)
                 Codes = ["too_many_tokens", "token_ended"],
             }
         );
-        group.Delete("/{token}", Revoke, new RouteDoc("Revoke a token. Runs that it started continue") { Answer = typeof(ServiceAccount) });
+        group.Delete("/{token}", Revoke, new RouteDoc("Revoke a token. Runs that were started with it are not affected") { Answer = typeof(ServiceAccount) });
     }
 
     private async Task Create(HttpContext context)

@@ -88,7 +88,7 @@ internal sealed class EnvironmentScope(AccountLimits accounts, ISessionReader se
     {
         var allowed = string.Join(", ", GetEnvironments(Caller.Of(context).Actor).Select(environment => environment.WireName()));
         return ProblemAnswer.Write(
-            context, "account_scope", $"{subject} is outside this account's environments ({allowed}). Ask an admin to extend the account.");
+            context, "account_scope", $"{subject} is outside this account's environments ({allowed}). Ask an admin to give the account access.");
     }
 
     private async Task<bool> CanReadRunAsync(HttpContext context, SessionId run)

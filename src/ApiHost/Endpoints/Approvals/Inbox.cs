@@ -19,7 +19,7 @@ internal sealed class Inbox(IApprovalReader reader, ISubjectDirectory directory,
 
     /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) =>
-        routes.MapGroup("/api/v1/approvals").WithMetadata(Access.Read).Get("", List, new RouteDoc("List approvals, sorted by time remaining")
+        routes.MapGroup("/api/v1/approvals").WithMetadata(Access.Read).Get("", List, new RouteDoc("List approvals, sorted by time until they expire")
         {
             Answer = typeof(Page<ApprovalItem>),
             Query =

@@ -31,7 +31,7 @@ internal static class AssuranceFields
             id,
             about ?? fields.Label("schedule_id", "The drill schedule ID"),
             fields.OneOf("provider", "The notification provider", null, AssuranceNames.Providers.AsSpan()),
-            (shared ?? fields).Label("acknowledged_by", "A name or role. The document records the signed-in user"),
+            (shared ?? fields).Label("acknowledged_by", "The name or role of the person acknowledging. The document records the signed-in user"),
             State(fields, shared is null ? absent : State(shared, absent, states), states),
             Reference(fields) ?? (shared is null ? null : Reference(shared)) ?? "",
             shared is null || Notes(fields).Length > 0 ? Notes(fields) : Notes(shared),

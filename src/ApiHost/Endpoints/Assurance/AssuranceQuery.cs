@@ -22,7 +22,7 @@ internal sealed class AssuranceQuery(HttpContext context)
         var text = values[0]!.Trim();
         return values.Count == 1 && text.Length <= PublicFields.MaxLabel && !text.Any(char.IsControl)
             ? text
-            : throw new ContractViolationException($"{name} must be given once and have at most {PublicFields.MaxLabel} characters");
+            : throw new ContractViolationException($"{name} must be specified only once and have at most {PublicFields.MaxLabel} characters");
     }
 
     /// <summary>An integer.</summary>

@@ -43,7 +43,7 @@ internal sealed class AuditDeliveryRoutes(IGrainFactory grains, IAssuranceReader
             BodyExample = """{"provider":"splunk","acknowledged_by":"release-manager","acknowledgement_state":"accepted"}""",
         }).WithMetadata(Access.Acceptance);
         edge.Post(group, "/worker-run", "RetryWorkerRequest", Run, new(
-            "Run the retry worker. The default is a dry run, and a live run sends only accepted retries")
+            "Run the retry worker. By default, this is a dry run. A live run sends only the retries that were accepted")
         {
             AnswerExample = AssuranceExamples.Ran,
             BodyExample = """{"dry_run":true,"schedule":{"interval_minutes":30}}""",

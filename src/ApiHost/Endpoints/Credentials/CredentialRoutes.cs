@@ -51,7 +51,7 @@ internal sealed class CredentialRoutes(
             .Put(
                 "/{id}",
                 Put,
-                new RouteDoc("Save a credential. Send the value as the body, or give its Vault location in the query")
+                new RouteDoc("Save a credential. Send the value in the request body, or specify its Vault location in the query parameters")
                 {
                     Answer = typeof(Credential),
                     BodyTypes = ["application/octet-stream"],

@@ -28,7 +28,7 @@ internal sealed class EvidenceReport(EvidenceReportBuilder builder, TimeProvider
             Query = [.. Range, .. Field.Page],
         });
         group.Get("/archive", Archive, new RouteDoc(
-            "Export evidence for a time range. The archive has a bundle for each run, "
+            "Export evidence for a time range. The archive contains a bundle for each run, "
                 + $"a table and a signed manifest (at most {EvidenceReportBuilder.MaxRuns:N0} runs)")
         {
             AnswerType = "application/zip",

@@ -39,8 +39,8 @@ internal sealed class SessionCommands(
     {
         Actor = actor,
         StepNumber = body.Integer("step_number", "The number of the manual step", int.MinValue, int.MaxValue, required: true) ?? 0,
-        QuestionId = body.Integer("question_id", "The run's question_id. The answer is rejected if a different question is open", 1, int.MaxValue),
-        Answer = body.Text("answer", "One of the allowed answers. Optional if there is only one", 100),
+        QuestionId = body.Integer("question_id", "The ID of the question being answered (the run's 'question_id'). The answer is rejected if a different question is open", 1, int.MaxValue),
+        Answer = body.Text("answer", "One of the allowed answers. Optional if the step allows only one answer", 100),
         Values = Values(body),
         CouldNot = body.MaskedText("could_not", "The reason why the step could not be completed", MaxReason),
         Notes = body.MaskedText("notes", "An optional comment", MaxReason),
@@ -51,7 +51,7 @@ internal sealed class SessionCommands(
     {
         Actor = actor,
         When = body.OneOf<PauseAt>("when",
-            "When to pause: after the current step or its running hosts, after all steps for the current hosts, "
+            "When to pause: after the current step (or the hosts it is running on), after the current hosts finish all their steps, "
                 + "or immediately (now)") ?? PauseAt.Step,
     };
 

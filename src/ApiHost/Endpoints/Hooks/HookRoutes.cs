@@ -53,12 +53,12 @@ internal sealed class HookRoutes(
             Answer = typeof(Page<HookDelivery>),
             Query = Field.Page,
         });
-        group.Get("/{id}/waiting", Waiting, new RouteDoc("List alerts that are queued by a webhook's limits, in start order")
+        group.Get("/{id}/waiting", Waiting, new RouteDoc("List alerts that are queued because of a webhook's limits, in the order that they will start")
         {
             Answer = typeof(Page<HeldBackAlert>),
             Query = Field.Page,
         });
-        group.Post("/{id}/test", Try, new RouteDoc("Test a recorded delivery without starting any runs")
+        group.Post("/{id}/test", Try, new RouteDoc("Test a webhook with a recorded delivery, without starting any runs")
         {
             Answer = typeof(HookTrial),
             Body = BodyDoc.Foreign,

@@ -73,7 +73,7 @@ internal sealed class TryDelivery(ReceiveDelivery deliveries, IGrainFactory grai
         if (reply.Problems.Length > 0 && !isBroken) return Refused(shown, reply.Problems[0]);
         return await sessions.LiveSession(hook.Tenant, run.TicketId, cancellationToken) is { } live
             ? Refused(shown, Refusal.Of("ticket_busy",
-                $"The ticket already has an active run ({live}). An alert can join only a run that the same alert started."))
+                $"The ticket already has an active run ({live}). An alert can join an existing run only if the same alert started it."))
             : shown with { Outcome = AlertOutcome.Started };
     }
 

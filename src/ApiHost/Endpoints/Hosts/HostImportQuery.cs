@@ -14,10 +14,10 @@ internal static class HostImportQuery
     [
         new("source", "A name for the import source. Hosts from this source that are no longer in the file are marked as missing", true),
         new("format", "The file format (default: detected from the content)", Schema: Field.OneOf(WireNames<HostFileFormat>.All)),
-        new("environment", "The environment for hosts that have none in the file", Schema: Field.OneOf(WireNames<TargetEnvironment>.All)),
+        new("environment", "The default environment for hosts that do not specify one in the file", Schema: Field.OneOf(WireNames<TargetEnvironment>.All)),
         new("environment_map", "Maps environment names in the file to Cavra environments, such as test=staging, qa=staging"),
         new("user",
-            "The SSH user for hosts that have none in the file"), new("key_credential", "The SSH key credential for hosts that do not have one yet"),
+            "The default SSH user for hosts that do not specify one in the file"), new("key_credential", "The SSH key credential for hosts that do not have one yet"),
         new("adopt", "Set to true to take over hosts that were added manually or imported from another source", Schema: Field.Boolean),
         new("allow_missing", "Set to true to allow more than half of the source's hosts to be marked as missing", Schema: Field.Boolean),
         new("dry_run", "Set to true to report the changes without applying them", Schema: Field.Boolean),

@@ -16,7 +16,7 @@ internal sealed class InputFileRoutes(IInputFileStore files)
             .Post(
                 "/api/v1/input-files",
                 Store,
-                new RouteDoc("Upload a file for a file input. Use the response as the input's value")
+                new RouteDoc("Upload a file to use as a runbook input. Pass the response as the input's value")
                 {
                     Answer = typeof(InputFileAnswer),
                     BodyTypes = ["application/octet-stream"],

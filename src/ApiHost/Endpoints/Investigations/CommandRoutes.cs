@@ -75,7 +75,7 @@ internal sealed class CommandRoutes(
         if (command.Then.Length >= AdHocCommand.MostTogether) body.Fail("then", $"must have at most {AdHocCommand.MostTogether - 1} items");
         var runbook = body.Name("runbook_id", "The ID of a saved runbook to run instead of a command", MaxName);
         if (string.IsNullOrWhiteSpace(command.Text) == runbook is null) body.Fail("command",
-            "is required unless runbook_id is set, and cannot be combined with it");
+            "is required unless 'runbook_id' is set; specify only one of the two");
         return new(
             runbook is null ? command : null, runbook, PlanFields.Inputs(body),
             body.MaskedText("reason", "The reason for the command (shown to approvers)", SessionOrigin.MaxReason), IdempotencyKey.In(body));

@@ -13,7 +13,7 @@ internal sealed class ClusterRoute(IClusterFormat format)
         routes
             .MapGroup("/api/v1/cluster")
             .WithMetadata(Access.Admin)
-            .Get("", Handle, new RouteDoc("List servers and workers with their releases, and the format level that all of them support")
+            .Get("", Handle, new RouteDoc("List servers and workers with their releases. Also returns the format level that all of them support")
             {
                 Answer = typeof(ClusterStatus),
             });

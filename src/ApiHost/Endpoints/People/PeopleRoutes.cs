@@ -26,7 +26,7 @@ internal sealed class PeopleRoutes(ISubjectDirectory directory, ApiSettings sett
             Query = [new("text", "Search names, roles and groups for this text"), .. Field.Page],
         }).WithMetadata(Access.Read);
         routes.Get("/api/v1/executions/{id}/people", OfRun, new RouteDoc(
-            "List what each user can do on a run, and which permissions they are missing")
+            "List the actions that each user can take on a run, and the permissions they are missing")
         {
             Answer = typeof(RunPeople),
         }).WithMetadata(Access.Read);

@@ -33,7 +33,7 @@ internal sealed class RunbookRoutes(IGrainFactory grains, ISourceDirectory sourc
                 new("text", "Search titles, IDs, owners and target host names for these words"),
                 new("order", "Sort order. 'best' returns a single page with the best matches first", Schema: Field.OneOf("id, best")),
                 new("retired", "Set to true to list archived runbooks", Schema: Field.Boolean),
-                new("id", $"Return only these runbooks, including archived ones (at most {MostIds} IDs)", Schema: Field.Strings),
+                new("id", $"Return only the runbooks with these IDs, even if they are archived (at most {MostIds} IDs)", Schema: Field.Strings),
                 .. Field.Page,
             ],
         });
@@ -53,7 +53,7 @@ internal sealed class RunbookRoutes(IGrainFactory grains, ISourceDirectory sourc
             .Put(
                 "/{id}",
                 Put,
-                new RouteDoc("Save a new runbook version if the content has changed")
+                new RouteDoc("Save a runbook. A new version is created only if the content has changed")
                 {
                     Body = BodyDoc.Foreign,
                     BodyTypes = BodyTypes,

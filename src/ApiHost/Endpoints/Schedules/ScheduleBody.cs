@@ -39,17 +39,17 @@ internal static class ScheduleBody
                     MaxText),
             CronDays = body.OneOf<CronDays>(
                 "cron_days",
-                "How cron combines day of month and day of week: match either one, as crontab does, or require both (default: "
+                "Whether a date must match either the day of month or the day of week in 'cron' (as in crontab), or both (default: "
                     + "the schedule's current setting, or either)"),
-            Every = body.Text("every", "The interval between runs, such as 15m. Use instead of cron", MaxText),
-            TimeZone = body.Text("time_zone", "The IANA time zone for cron and quiet (default: UTC)", MaxText) ?? "UTC",
+            Every = body.Text("every", "The interval between runs, such as 15m. Use this instead of 'cron'", MaxText),
+            TimeZone = body.Text("time_zone", "The IANA time zone used for 'cron' and 'quiet' (default: UTC)", MaxText) ?? "UTC",
             Quiet = [.. body.Names(
                 "quiet", "Blackout periods when no runs start, such as sat-sun, mon-fri 09:00-17:00 or 2026-12-24..2027-01-02",
                     QuietHours.MaxPeriods, MaxText) ?? []],
             Jitter = body.Text("jitter", "Maximum random delay before each run, such as 10m", MaxText),
             CatchUp = body.OneOf<ScheduleCatchUp>("catch_up",
                 "How to handle runs that were missed while the server was down") ?? ScheduleCatchUp.Skip,
-            MaxLateness = body.Text("max_lateness", "Maximum delay for a missed run when catch_up is 'once' (default: 1d)", MaxText),
+            MaxLateness = body.Text("max_lateness", "How late a missed run can still start when 'catch_up' is 'once' (default: 1d)", MaxText),
             Overlap = body.OneOf<ScheduleOverlap>("overlap",
                 "What to do when a run is due and the previous run is still active") ?? ScheduleOverlap.Skip,
         };

@@ -37,7 +37,7 @@ internal sealed class ScheduleRoutes(
             Query = Field.Page,
         });
         group.Get("/{id}", Show, new RouteDoc("Get a schedule and its next ten run times") { Answer = typeof(Schedule) });
-        group.Get("/{id}/runs", Runs, new RouteDoc("List a schedule's recent runs and skipped run times")
+        group.Get("/{id}/runs", Runs, new RouteDoc("List a schedule's recent runs, including scheduled runs that were skipped")
         {
             Answer = typeof(ScheduleHistory),
         });
@@ -76,7 +76,7 @@ internal sealed class ScheduleRoutes(
             Body = new("ScheduleReason", static body => ReasonIn(body)),
             BodyExample = """{"reason":"the storage is being moved"}""",
         }).WithMetadata(Access.Acceptance);
-        group.Post("/{id}/resume", Resume, new RouteDoc("Resume a schedule from its next run time")
+        group.Post("/{id}/resume", Resume, new RouteDoc("Resume a paused schedule, starting at its next scheduled time")
         {
             Answer = typeof(Schedule),
             Body = BodyDoc.Empty,
@@ -148,7 +148,7 @@ internal sealed class ScheduleRoutes(
     }
 
     private static Schedule Previewed(JsonBody body) =>
-        ScheduleBody.Read(body.Name("name", "The schedule name, which determines the jitter", Schedule.MaxName) ?? "preview", body, datesOnly: true);
+        ScheduleBody.Read(body.Name("name", "The schedule name, which is used to calculate the jitter", Schedule.MaxName) ?? "preview", body, datesOnly: true);
 
     private static (Schedule Schedule, long? Version) Stored(string name, JsonBody body) => (ScheduleBody.Read(name, body), body.Version());
 

@@ -39,9 +39,9 @@ internal static class SourceBody
                 "signers", "Trusted commit signers, as an OpenSSH allowed signers file or PGP public keys (default: signatures are not required)",
                     MaxSigners),
             Inventory = body.Name("inventory",
-                "The path of an inventory file in the repository, in a format that cavra host import supports", MaxPath),
-            Environment = body.OneOf<TargetEnvironment>("environment", "The environment for hosts that have none in the file"),
-            User = body.Name("user", "The SSH user for hosts that have none in the file", 256),
+                "The path of an inventory file in the repository, in a format that 'cavra host import' supports", MaxPath),
+            Environment = body.OneOf<TargetEnvironment>("environment", "The default environment for hosts that do not specify one in the file"),
+            User = body.Name("user", "The default SSH user for hosts that do not specify one in the file", 256),
             KeyCredential = body.Name("key_credential", "The SSH key credential for hosts that do not have one yet", 128),
             Policy = body.Name("policy", "The path of the tenant's policy file in the repository. An admin must accept each change", MaxPath),
         };

@@ -69,7 +69,7 @@ internal sealed class WorkerRoutes(IGrainFactory grains, IdempotentRequests requ
             .Post(
                 "/{id}/unregister",
                 Unregister,
-                new RouteDoc("Remove a worker and release its name for use with another key. A worker that is still running registers again")
+                new RouteDoc("Remove a worker and release its name for use with another key. If the worker is still running, it will register again")
                 {
                     Answer = typeof(WorkerView),
                     Body = Reason,

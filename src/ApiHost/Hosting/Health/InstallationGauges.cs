@@ -21,7 +21,7 @@ internal sealed partial class InstallationGauges : RepeatedWork
         ("notification_outbox_age_seconds", "Age of the oldest pending notification"),
         ("notification_dead_letters", "Notifications that failed permanently, by connector"),
         ("credential_leases_open", "Active credential leases"),
-        ("credential_lease_gaps", "Open leases whose revocation or renewal failed, and leases that expired unconfirmed in the last day"),
+        ("credential_lease_gaps", "Open leases whose revocation or renewal failed, plus leases that expired in the last day without a confirmed revocation"),
         ("reminder_overdue_seconds", "Time since the oldest missed deadline of an active run"),
     ];
 

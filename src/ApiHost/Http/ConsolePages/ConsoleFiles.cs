@@ -54,7 +54,7 @@ internal sealed partial class ConsoleFiles
         {
             if (!Types.TryGetValue(Path.GetExtension(path), out var type)) continue;
             total += new FileInfo(path).Length;
-            if (total > MaxBytes) throw new InvalidDataException($"{folder} is larger than {MaxBytes >> 20} MiB, so it cannot be a console build");
+            if (total > MaxBytes) throw new InvalidDataException($"{folder} is larger than {MaxBytes >> 20} MiB, so it is not a valid console build");
             var name = Path.GetRelativePath(folder, path);
             files[name] = new ConsoleFile(File.ReadAllBytes(path), type, Hashed().IsMatch(name));
         }

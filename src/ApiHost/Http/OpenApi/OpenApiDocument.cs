@@ -91,7 +91,7 @@ internal static class OpenApiDocument
             );
         if (isGuarded)
             parameters.Add(Parameter("If-Match", "header", false, """{"type":"string"}""",
-                "The ETag of the resource. The request fails with 412 if the resource has changed"));
+                "The ETag of the resource. The request fails with status 412 if the resource has changed"));
         return parameters;
     }
 

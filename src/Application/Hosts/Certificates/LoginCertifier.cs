@@ -57,7 +57,7 @@ public sealed partial class LoginCertifier(IGrainFactory grains, ILoginSigner si
             using var correlation = VaultCorrelation.BeginStep(
                 request.Run.SessionId.Value, request.Run.StepNumber, request.Run.Attempt, ("worker", worker.Value), ("host", login.Name));
             var signed = await signer.Sign(permit.Tenant, certificate, request.PublicKey);
-            if (signed.IsEmpty) return ([], Refusal.Of("credential_error", "no SSH CA exists yet; create one with cavra host ca"));
+            if (signed.IsEmpty) return ([], Refusal.Of("credential_error", "no SSH CA exists yet; create one with 'cavra host ca'"));
             var receipt = (await session.Report(worker, [Frame(request, login, certificate, signed)]))[0];
             return receipt.Accepted
                 ? ([.. signed.Select(s => s.Line)], null)

@@ -124,7 +124,7 @@ internal sealed partial class DrillScheduleGrain(
     [LoggerMessage(
         2502,
         LogLevel.Warning,
-        "Drill schedule {Name}: could not set its reminder. Automatic notifications resume after it is next saved or notified"
+        "Drill schedule {Name}: could not set its reminder. Automatic notifications will resume the next time the schedule is saved or a notification is sent"
     )]
     private partial void LogNoReminder(Exception error, string name);
 }

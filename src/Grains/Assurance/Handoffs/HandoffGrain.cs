@@ -267,7 +267,7 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIds id
     [LoggerMessage(
         2521,
         LogLevel.Warning,
-        "Handoff {Id}: could not save the state of its checks. Runs that already started will be found by their tickets"
+        "Handoff {Id}: could not save the state of its checks. Runs that have already started will be looked up by ticket"
     )]
     private partial void LogNotSaved(string id);
 }

@@ -30,7 +30,7 @@ public sealed class ServerMetrics
         meter.CreateObservableCounter(
             "policy_opa_failures_total",
             () => judge?.Failures ?? 0,
-            description: "Number of failed OPA queries; each one denies the step"
+            description: "Number of failed OPA queries. A step is denied if its query fails"
         );
         meter.CreateObservableGauge(
             "clock_behind_wall_seconds",
