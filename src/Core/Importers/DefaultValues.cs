@@ -43,7 +43,7 @@ internal static class DefaultValues
             draft.Open(
                 input.Line,
                 $"splitting {input.Name} into multiple arguments: {value}",
-                "each value is passed as one argument; set type: list on the input, with one item per argument"
+                "each value is passed as one argument; set 'type: list' on the input, with one item per argument"
             );
         }
     }

@@ -97,7 +97,7 @@ internal static partial class DraftCheck
             draft.Miss(
                 input.Line,
                 $"arbitrary values for {input.Name}: the step '{step.Name}' uses it in code, so only letters, digits and _.,/:@%+- are allowed",
-                "relax the pattern only if the step can pass the value as data instead"
+                "allow more characters in 'pattern' only if you change the step to pass the value as data"
             );
             isRestricted = true;
         }

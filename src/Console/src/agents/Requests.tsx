@@ -27,7 +27,7 @@ export function Requests({ account }: { account?: string }) {
         </label>
       </header>
       {requests.isPending && <p className="empty">Loading…</p>}
-      {!requests.isPending && items.length === 0 && <p className="inside muted">{outcome ? 'No denied requests' : 'No requests'}{requests.hasNextPage ? ' in the recent history.' : '.'}</p>}
+      {!requests.isPending && items.length === 0 && <p className="inside muted">{outcome ? 'No denied requests' : 'No requests'}{requests.hasNextPage ? ' in recent history.' : '.'}</p>}
       {items.length > 0 && <Table id={(r, n) => `${r.at}-${n}`} rows={items} columns={account ? columns.slice(1) : columns} className="rows requests" label="Request history" />}
       <More of={requests}>Search older requests</More>
     </section>

@@ -66,7 +66,7 @@ async function send(request: Request): Promise<Response> {
       await new Promise((resolve) => setTimeout(resolve, Math.min(5000, Math.max(seconds * 1000, 250 * 2 ** attempt))))
       continue
     }
-    if (answer === null || answer.status === 502 || answer.status === 504) throw new Problem(0, { detail: 'Cannot reach the server. Nothing was lost. Try again when the server is back.' })
+    if (answer === null || answer.status === 502 || answer.status === 504) throw new Problem(0, { detail: 'Cannot reach the server. Nothing was lost. Try again when the server is available.' })
     if (answer.ok) return answer
     if (answer.status === 401 && (await renewed(bearer)) && attempt < mostTries) continue
     throw new Problem(answer.status, await answer.json().then((b: unknown) => b as Record<string, unknown>, () => ({})))

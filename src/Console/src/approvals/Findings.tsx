@@ -44,7 +44,7 @@ export function Differences({ item }: { item: ApprovalItem }) {
   return (
     <div className="findings" role="group" aria-label="Planned changes">
       <p className="small muted">
-        Planned changes, previewed <Ago at={previews[0]!.ended_at} />. You approve only these changes. If a host would get different changes when
+        Planned changes, previewed <Ago at={previews[0]!.ended_at} />. You approve only these changes. If the changes for a host differ from this preview when
         the step runs, that host is left unchanged.
       </p>
       {previews.map((s) => (
@@ -52,7 +52,7 @@ export function Differences({ item }: { item: ApprovalItem }) {
       ))}
       {item.findings?.has_more_previews && (
         <p className="small tone-wait">
-          Your approval also covers more changes that are not shown here. See the output of the earlier steps for the full list.
+          Your approval also covers additional changes that are not shown here. See the output of the earlier steps for the full list.
         </p>
       )}
     </div>

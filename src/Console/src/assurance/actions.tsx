@@ -81,7 +81,7 @@ export function useActions(health: Health | undefined): Action[] {
       missing: none,
       ask: {
         verb: 'Acknowledge',
-        effect: <Routes routes={routes} says="will be acknowledged in your name" />,
+        effect: <Routes routes={routes} says="will be acknowledged under your name" />,
         run: acknowledge('acknowledged', 'Acknowledged'),
       },
     },
@@ -98,7 +98,7 @@ export function useActions(health: Health | undefined): Action[] {
       ask: {
         verb: 'Export',
         needsReason: false,
-        effect: 'Records an audit package of the acknowledgements that match the filters and downloads it.',
+        effect: 'Creates and downloads an audit package containing the acknowledgements that match the filters.',
         run: async () => {
           const answer = await post(`${base}/acknowledgements/audit-package`, { body: { ...by, ...filters } })
           save('ack-audit.json', 'application/json', JSON.stringify(answer['audit_package'], null, 2))

@@ -102,7 +102,7 @@ export function Histogram({ label, bars, when, ticks, onRange }: Props) {
         aria-valuemin={1}
         aria-valuemax={bars.length}
         aria-valuenow={(choice?.last ?? end) + 1}
-        aria-valuetext={chosen ? words(chosen) : `${told(bars)}. Arrow keys select a period, Shift extends it, and Enter shows its runs.`}
+        aria-valuetext={chosen ? words(chosen) : `${told(bars)}. Use the arrow keys to select a period, hold Shift to extend the selection, and press Enter to show its runs.`}
         onKeyDown={press}
         onBlur={() => setChoice(null)}
         onPointerDown={(e) => {

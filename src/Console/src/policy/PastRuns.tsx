@@ -17,7 +17,7 @@ export function PastRuns({ text, isReady }: { text: string; isReady: boolean }) 
     <div className="stack">
       <p className="small muted">
         Evaluated {count(report.runs, 'run')} from the last 90 days{!report.complete && ' (oldest runs only)'}
-        {report.unknown > 0 && `; not enough data for ${report.unknown}`}
+        {report.unknown > 0 && `; not enough data to evaluate ${report.unknown}`}
       </p>
       {report.changes.length === 0 && (
         <Note tone="ok" icon="completed">

@@ -57,7 +57,7 @@ function Origin({ policy: { kept, file, proposal } }: { policy: PolicyInForce })
         that path. Servers reload the file within a second.
       </>
     )
-  if (!proposal) return <>The default policy is active. To change it, one admin proposes a change and a second admin accepts it.</>
+  if (!proposal) return <>The default policy is active. Changes must be proposed by one admin and accepted by another.</>
   return (
     <>
       Activated <Ago at={proposal.decided_at ?? proposal.proposed_at} />: “<UserText>{proposal.reason}</UserText>”, proposed by{' '}

@@ -25,7 +25,7 @@ export function Retire({ runbook }: { runbook: Pick<Runbook, 'runbook_id' | 'tit
           onClick={() =>
             confirm({
               title: `Restore ${runbook.runbook_id}?`,
-              effect: 'The runbook appears in lists again and can be started.',
+              effect: 'The runbook will appear in lists again, and users will be able to start it.',
               verb: 'Restore',
               needsReason: false,
               run: () => act(post('/api/v1/runbooks/{id}/restore', { params, body: {} })),

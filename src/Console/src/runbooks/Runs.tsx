@@ -28,7 +28,7 @@ export function Runs({ id }: { id: string }) {
     return (
       <div className="panel">
         <Empty icon="sessions" title={`No runs in the last ${days} days`}>
-          <p>After this runbook runs, you will see its success rate, its durations, and the steps that fail or vary in duration.</p>
+          <p>After this runbook has run, this tab shows its success rate, run times, and any steps that fail or vary in duration.</p>
         </Empty>
       </div>
     )

@@ -44,7 +44,7 @@ export function Coming({ name, body, onProblem }: { name: string; body: BodyOf<'
           ))}
         </ol>
       )}
-      {preview && preview.quiet > 0 && <p className="muted small">Quiet hours skip {count(preview.quiet, 'other run')} in this period.</p>}
+      {preview && preview.quiet > 0 && <p className="muted small">{count(preview.quiet, 'other run')} in this period will be skipped because of quiet hours.</p>}
       {preview?.problems.map((p) => (
         <Note key={p.code} tone="wait" icon="waiting">
           A run started now would be denied: {p.detail}

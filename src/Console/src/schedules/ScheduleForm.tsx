@@ -30,7 +30,7 @@ const every: Entry = { name: 'every', label: 'Interval', hint: 'For example, 15m
 const about: readonly Entry[] = [
   { name: 'time_zone', label: 'Time zone', hint: 'For example, Europe/Berlin' },
   { name: 'quiet', label: 'Quiet hours (optional)', hint: 'One period per line, e.g. sat-sun, mon-fri 09:00-17:00 or 2026-12-24..2027-01-02', lines: true },
-  { name: 'jitter', label: 'Jitter (optional)', hint: 'Maximum random delay, e.g. 10m. Keeps schedules from all starting at the same time.' },
+  { name: 'jitter', label: 'Jitter (optional)', hint: 'Maximum random delay, e.g. 10m. Prevents schedules from starting at the same time.' },
   { name: 'catch_up', label: 'Missed runs (while the server was down)', choices: [['skip', 'Skip them'], ['once', 'Start one catch-up run']] },
 ]
 const lateness: Entry = { name: 'max_lateness', label: 'Max catch-up delay (optional)', hint: 'Default: 1d' }

@@ -77,7 +77,7 @@ function Actions({ schedule, onChange }: { schedule: Schedule; onChange: () => v
       <button
         type="button"
         className="button primary"
-        onClick={() => confirm({ title: `Run ${schedule.name} now?`, effect: 'The run starts in your name, so you cannot approve it. Upcoming scheduled runs are not affected.', verb: 'Run now', needsReason: false, run })}
+        onClick={() => confirm({ title: `Run ${schedule.name} now?`, effect: 'You will be the requester of this run, so you cannot approve it. Upcoming scheduled runs are not affected.', verb: 'Run now', needsReason: false, run })}
       >
         Run now
       </button>

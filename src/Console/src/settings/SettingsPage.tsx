@@ -119,7 +119,7 @@ function Dashboard() {
         <h2>Orleans dashboard</h2>
       </header>
       <div className="inside stack">
-        <p className="muted">Cluster diagnostics for all tenants. This browser gets read access for up to one hour.</p>
+        <p className="muted">Shows cluster diagnostics for all tenants. Opening the dashboard grants this browser read access for up to one hour.</p>
         <div className="row">
           <button type="button" className="button" onClick={() => void open()}>
             Open dashboard

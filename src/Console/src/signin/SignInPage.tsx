@@ -27,7 +27,7 @@ export function SignInPage() {
         </div>
         {issuerAway && (
           <Note tone="wait" icon="clock">
-            Cannot reach the identity provider. You are still signed in, and this page will continue when the provider is back.
+            Cannot reach the identity provider. You are still signed in, and this page will resume when the provider is available again.
           </Note>
         )}
         {issuerSignOut && (
@@ -82,7 +82,7 @@ const does: Record<string, string> = {
 }
 
 const doesOf = ({ roles }: Person): string =>
-  Object.keys(does).every((r) => roles.includes(r)) ? 'has all roles, but another user must approve its runs' : roles.map((r) => does[r] ?? `group ${r}`).join(', ')
+  Object.keys(does).every((r) => roles.includes(r)) ? 'has all roles, but cannot approve their own runs' : roles.map((r) => does[r] ?? `group ${r}`).join(', ')
 
 function People({ people, enter }: { people: Person[]; enter: (subject: string) => void }) {
   return (

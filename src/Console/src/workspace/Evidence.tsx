@@ -78,7 +78,7 @@ function Export({ session }: { session: number }) {
   return (
     <section className="stack tight">
       <h2>Signed evidence</h2>
-      <p className="muted">One file with the run’s events, policy decisions, approvals, credential leases and output, signed by this instance and anchored. Anyone with the instance’s public key can verify it offline:</p>
+      <p className="muted">A single file contains the run’s events, policy decisions, approvals, credential leases and output. It is signed by this instance and anchored. Anyone with the instance’s public key can verify it offline:</p>
       <code className="command">./cavra evidence verify {evidenceFile(session)}</code>
       {isAllowed ? (
         <div className="row">

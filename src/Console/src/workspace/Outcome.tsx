@@ -35,7 +35,7 @@ export function Outcome({ session, stream }: { session: Session; stream: Session
       )}
       {(undone > 0 || session.state === 'rollback') && (
         <span>
-          {session.state === 'rollback' ? `Rolling back, ${count(undone, 'step')} done` : `${count(undone, 'step')} rolled back`}
+          {session.state === 'rollback' ? `Rolling back: ${count(undone, 'step')} rolled back so far` : `${count(undone, 'step')} rolled back`}
           <By order={cancelled ? undefined : order} />
         </span>
       )}

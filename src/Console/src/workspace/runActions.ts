@@ -35,14 +35,14 @@ export function actionsOf(session: Session, run: Commands): RunActions {
     word: 'Cancel run',
     ask: {
       title: 'Cancel the run?',
-      effect: 'The running step is stopped on its worker. Cavra also tries to stop work it started on other machines, but that may continue.',
+      effect: 'The running step is stopped on its worker. Cavra also tries to stop any work that the step started on other machines, but that work may continue.',
       verb: 'Cancel run',
       danger: true,
       // Afterwards it is too late: what has ended never changes.
       ...(undo.length > 0 && {
         choices: [
           { value: 'cancel', verb: 'Cancel run', effect: 'Nothing is rolled back, and you cannot roll back later.' },
-          { value: 'rollback', verb: 'Stop and roll back', effect: 'Steps that ran are rolled back in reverse order, then the run fails.' },
+          { value: 'rollback', verb: 'Stop and roll back', effect: 'Steps that ran are rolled back in reverse order. The run is then marked as failed.' },
         ],
       }),
       run: (reason, choice) => (choice === 'rollback' ? run.rollBack(id, reason) : run.cancel(id, reason)),
@@ -120,7 +120,7 @@ const rollBack = (id: number, run: Commands, stuck: number | undefined, isRollou
   word: stuck ? 'Retry rollback' : isRollout ? 'Stop and roll back' : 'Roll back',
   ask: {
     ...(stuck
-      ? { title: `Retry the rollback of step ${stuck}?`, effect: 'The earlier steps are rolled back next. The run is then marked as failed.' }
+      ? { title: `Retry the rollback of step ${stuck}?`, effect: 'The earlier steps are rolled back afterward. The run is then marked as failed.' }
       : {
           title: 'Roll back the run?',
           effect: 'Any running step is stopped, and all steps that ran are rolled back in reverse order. The run is then marked as failed.',

@@ -32,7 +32,7 @@ internal static class AdHocCommands
         {
             if (AnsibleWords.Split(command) is ["ansible", .. var words]) Add(words, line, command, variables, draft);
             else draft.MissStep(line, command, $"'{command}'",
-                "only lines that start with ansible are imported, so add this command as a step manually");
+                "only lines that start with 'ansible' are imported, so add this command as a step manually");
         }
 
         return draft;
@@ -49,8 +49,8 @@ internal static class AdHocCommands
         foreach (
             var (option, instead) in new[]
             {
-                ("-i", "import the inventory with cavra host import"),
-                ("-u", "set the SSH user in the inventory with cavra host add --user"),
+                ("-i", "import the inventory with 'cavra host import'"),
+                ("-u", "use 'cavra host add --user' to set the SSH user in the inventory"),
             }
         )
         {

@@ -39,7 +39,7 @@ internal static partial class AnsibleHosts
         if (IsLocal(pattern))
         {
             draft.Miss(line, $"hosts: {pattern}",
-                "the steps run in a sandbox on a worker; set connector: host to run them on the worker's own machine");
+                "the steps run in a sandbox on a worker; set 'connector: host' to run them on the worker's own machine");
             return null;
         }
 
@@ -54,7 +54,7 @@ internal static partial class AnsibleHosts
         draft.Open(
             line,
             $"hosts: {pattern}",
-            "set hosts to names (web-1, web-2) or labels (group=web, site=fra); until then, the operator selects hosts for each run"
+            "set 'hosts' to host names (web-1, web-2) or labels (group=web, site=fra); until then, the operator selects hosts for each run"
         );
         return draft.HostsInput(line);
     }

@@ -122,7 +122,7 @@ internal static class AnsiblePlaybook
     private static string Instead(string field) => field switch
     {
         "vars_files" => "declare the variables that the steps need as inputs",
-        "remote_user" => "set the SSH user in the inventory with cavra host add --user",
+        "remote_user" => "use 'cavra host add --user' to set the SSH user in the inventory",
         "environment" => "prefix the commands with the environment variables",
         "strategy" or "order" => "each step runs on all hosts, in name order, before the next step starts",
         "check_mode" => "use read-only commands instead",
@@ -149,7 +149,7 @@ internal static class AnsiblePlaybook
         };
         if (play["serial"] is { } serial && !IsShare(atOnce))
         {
-            draft.Miss(serial.Line, "serial", "set rollout: {at_once: N} to a number or a percentage");
+            draft.Miss(serial.Line, "serial", "set 'rollout: {at_once: N}', where N is a number or a percentage");
             (canary, atOnce) = (null, null);
         }
 

@@ -17,7 +17,7 @@ internal static class AnsibleTags
     {
         if (tags.FirstOrDefault(t => t.Contains("{{", StringComparison.Ordinal)) is { } template)
             draft.Open(task.Line, $"the tag {template} of the task '{step.Name}'",
-                "add a when condition to the step if this tag controls whether it runs");
+                "add a 'when' condition to the step if this tag controls whether it runs");
         if (!tags.Contains("never", StringComparer.Ordinal) || tags.Contains("always", StringComparer.Ordinal)) return;
         IReadOnlyList<string> asked = [.. tags.Where(t => t != "never").Distinct(StringComparer.Ordinal)];
         step.When = string.Join(" || ", (asked.Count > 0 ? asked : ["never"]).Select(t => $"inputs.{Input(t, task.Line, draft)}"));

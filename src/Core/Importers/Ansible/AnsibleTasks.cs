@@ -24,18 +24,18 @@ internal sealed class AnsibleTasks(AnsibleVariables variables, RunbookDraft draf
     // These decide whether, where or how often a task runs: without them it would be another one.
     private static readonly Dictionary<string, string> Deciding = new(StringComparer.Ordinal)
     {
-        ["when"] = "add the command with a when condition based on inputs or an earlier step's outputs",
+        ["when"] = "add the command with a 'when' condition based on inputs or an earlier step's outputs",
         ["until"] = "add the command with retry: {max_attempts: N}",
-        ["delegate_to"] = "add the command and set hosts on the step",
-        ["local_action"] = "add the command with connector: command",
-        ["run_once"] = "add the command and set hosts to a single host",
+        ["delegate_to"] = "add the command and set 'hosts' on the step",
+        ["local_action"] = "add the command as a step with 'connector: command'",
+        ["run_once"] = "add the command and set 'hosts' to a single host",
         ["environment"] = "add the command, prefixed with the environment variables",
-        ["failed_when"] = "add the command and set expect with exit_code or stdout_matches",
+        ["failed_when"] = "add the command and set 'exit_code' or 'stdout_matches' under 'expect'",
         ["vars"] = "add the command with the values filled in",
         ["module_defaults"] = "add the command with the values filled in",
         ["check_mode"] = "add a read-only command instead",
         ["async"] = "add the command and set a timeout",
-        ["connection"] = "add the command and set connector and hosts on the step",
+        ["connection"] = "add the command and set 'connector' and 'hosts' on the step",
         ["rescue"] = "add a rollback to the steps",
         ["always"] = "add the steps as postchecks",
     };
@@ -86,7 +86,7 @@ internal sealed class AnsibleTasks(AnsibleVariables variables, RunbookDraft draf
             if (Deciding.TryGetValue(field.Name, out var instead))
                 return (field, instead);
             if (field is { Name: "become", Value: SourceText { IsYes: false, IsNo: false, Text.Length: > 0 } })
-                return (field, "add the command, and set become if it must run as another user");
+                return (field, "add the command, and set 'become' if it must run as another user");
             if (field.Name is "loop" || field.Name.StartsWith("with_", StringComparison.Ordinal))
                 return (field, "add a step for each value, or move the loop into a script");
         }
@@ -132,9 +132,9 @@ internal sealed class AnsibleTasks(AnsibleVariables variables, RunbookDraft draf
         var script = AnsibleModules.Script(module.Name, module.Value, arguments, out var problem);
         var account = scope.Account;
         if (account?.Contains("{{", StringComparison.Ordinal) == true)
-            problem = new($"become_user: {account}", "add the command and set become to the username");
+            problem = new($"become_user: {account}", "add the command and set 'become' to the username");
         else if (account is not null && step.Hosts is null)
-            problem = new($"become: {account}", "add the command and set hosts on the step, because steps on the worker's machine run unprivileged");
+            problem = new($"become: {account}", "add the command and set 'hosts' on the step, because steps on the worker's machine run unprivileged");
         else if (script is not null)
             problem = StepScript.Write(step, script, AnsibleVariables.References(), variables.Resolve);
         if (problem is null)
@@ -159,10 +159,10 @@ internal sealed class AnsibleTasks(AnsibleVariables variables, RunbookDraft draf
     private static string Named(string name) => name switch
     {
         "notify" => "add the handler's command as a step after this one",
-        "tags" => "runs include every step; to skip steps, add a when condition based on an input",
+        "tags" => "runs include every step; to skip steps, add a 'when' condition based on an input",
         "no_log" => "step output is always saved, with credential values redacted; pass secrets as credentials",
-        "remote_user" => "set the SSH user in the inventory with cavra host add --user",
-        "timeout" => "set timeout on the step, including a unit",
+        "remote_user" => "use 'cavra host add --user' to set the SSH user in the inventory",
+        "timeout" => "set 'timeout' on the step and include a unit, such as 30s",
         _ => "steps have no equivalent field",
     };
 }

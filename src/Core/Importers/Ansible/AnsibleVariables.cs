@@ -48,7 +48,7 @@ internal sealed partial class AnsibleVariables(RunbookDraft draft)
     internal void Register(string name) =>
         _known[name] = new UnknownReference(
             $"{{{{ {name} }}}}, the result of a task",
-            "give that step an id and outputs, then use {{{{steps.ID.NAME}}}}"
+            "set 'id' and 'outputs' on that step, then use {{{{steps.ID.NAME}}}}"
         );
 
     internal ScriptReference Resolve(Match match) =>

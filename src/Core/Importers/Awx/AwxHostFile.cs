@@ -27,7 +27,7 @@ internal sealed class AwxHostFile
         foreach (var host in inventory.Hosts.Where(h => !h.IsLocal && (h.IsOff || !h.HasName)))
         {
             var why = host.IsOff ? "it is disabled" : "its name is not a valid host name";
-            export.Miss(host.Line, $"the host {host.Name} of {inventory.Key.Name}: {why}", "if runs need this host, add it with cavra host add");
+            export.Miss(host.Line, $"the host {host.Name} of {inventory.Key.Name}: {why}", "if runs need this host, add it with 'cavra host add'");
         }
 
         var hosts = inventory.Hosts.Where(h => h is { IsLocal: false, IsOff: false, HasName: true }).ToList();
@@ -112,7 +112,7 @@ internal sealed class AwxHostFile
         var name = _inventory.Key.Name;
         if (_secrets.Count > 0)
             _export.Miss(_inventory.Line, $"secrets in the variables of {name}: {Names(_secrets)}",
-                "save them with cavra credential put, then assign SSH keys and sudo passwords to hosts and other secrets to steps");
+                "use 'cavra credential put' to save them, then assign SSH keys and sudo passwords to hosts and other secrets to steps");
         if (_left.Count > 0)
             _export.Miss(_inventory.Line, $"variables of {name} that are not plain text: {Names(_left)}",
                 $"add them to the playbook directory, for example in group_vars/{_inventory.Group}.yml");

@@ -32,7 +32,7 @@ internal sealed class AwxInventories
         var limit = template.Text("limit")?.Trim() ?? "";
         var selector = scope is null ? null : Narrowed(limit, scope);
         if (scope is not null && selector is null)
-            draft.Open(template["limit"]!.Line, $"limit: {limit}", "set hosts to names (web-1, web-2) or labels (group=web, site=fra)");
+            draft.Open(template["limit"]!.Line, $"limit: {limit}", "set 'hosts' to host names (web-1, web-2) or labels (group=web, site=fra)");
         var question = template.Fields.FirstOrDefault(f => f is
         {
             Name: "ask_limit_on_launch" or "ask_inventory_on_launch", Value: SourceText { IsYes: true },
@@ -62,7 +62,7 @@ internal sealed class AwxInventories
         if (AwxKey.Of(template["inventory"]) is not { } key)
         {
             if (!template.IsYes("ask_inventory_on_launch"))
-                draft.Open(template.Line, "no inventory", "set hosts to names (web-1) or labels (group=web)");
+                draft.Open(template.Line, "no inventory", "set 'hosts' to host names (web-1) or labels (group=web)");
             return null;
         }
 
@@ -79,7 +79,7 @@ internal sealed class AwxInventories
             }
 
             draft.Open(line, $"the inventory {key.Name}, which selects hosts with a filter",
-                "set hosts to labels equivalent to the filter (group=web, site=fra)");
+                "set 'hosts' to labels that match the same hosts as the filter (group=web, site=fra)");
             return null;
         }
 
@@ -92,7 +92,7 @@ internal sealed class AwxInventories
 
         if (inventory is null)
             draft.Miss(line, $"the inventory {key.Name}: it is not in the export",
-                $"add its hosts to the group {GroupOf(key.Name)}, or set hosts on the step");
+                $"add its hosts to the group {GroupOf(key.Name)}, or set 'hosts' on the step");
         else if (Unclear(inventory) is { } host)
             draft.Open(line, $"the inventory {key.Name}: {host.Name} is also in another inventory, with different groups or variables",
                 "each host can be defined only once, so merge its definitions in the host files");

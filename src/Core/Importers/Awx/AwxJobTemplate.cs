@@ -34,7 +34,7 @@ internal static class AwxJobTemplate
         if (folder is null || playbook.Words is not [var first, ..] || first != template.Text("playbook"))
         {
             draft.MissStep(template.Line, name, "the playbook: the template has no playbook or no project",
-                "set connector: ansible with folder and command");
+                "set 'connector: ansible', then specify 'folder' and 'command'");
             return draft;
         }
 
@@ -132,13 +132,13 @@ internal static class AwxJobTemplate
                     break;
                 case "ssh":
                     if (template.IsYes("become_enabled") && export.BecomesOther(credential))
-                        draft.Open(credential.Line, $"the become user of the credential {name}", "set become to that user, because it is not root");
+                        draft.Open(credential.Line, $"the become user of the credential {name}", "the user is not root, so specify the username in 'become'");
                     export.Miss(credential.Line, $"the login credential {name}",
-                        "each host has its own user and key; save the key with cavra credential put, then import the hosts with that user and key");
+                        "each host has its own user and key; use 'cavra credential put' to save the key, then import the hosts with that user and key");
                     break;
                 default:
                     export.Miss(credential.Line, $"the credential {name} ({type?.Text("name") ?? "unknown type"})",
-                        "save the secrets that the playbooks need with cavra credential put, and list them under credentials in the steps");
+                        "use 'cavra credential put' to save the playbooks' secrets, then list them under 'credentials' in each step");
                     break;
             }
         }

@@ -24,15 +24,15 @@ internal static class AwxRest
 
     private static string Instead(string field) => field switch
     {
-        "forks" => "a playbook runs on up to 20 hosts in parallel; set at_once to run the whole playbook in waves",
+        "forks" => "a playbook runs on up to 20 hosts in parallel; set 'at_once' to run the whole playbook in waves",
         "execution_environment" or "custom_virtualenv" =>
             "playbooks run with the worker's Ansible, so put roles and collections in the playbook directory",
-        "allow_simultaneous" => "a run locks its hosts; set lock: false on the step to allow concurrent runs",
+        "allow_simultaneous" => "a run locks its hosts; set 'lock: false' on the step to allow concurrent runs",
         "ask_variables_on_launch" => "declare an input for each variable that users provide, and pass it with -e",
         "ask_job_type_on_launch" => "add a preview with --check to show the changes before they are applied",
         "ask_scm_branch_on_launch" => "a runbook includes one version of the playbook directory, so create a runbook for each branch",
         "host_config_key" => "hosts can start a run through the API with their own token",
-        "webhook_service" or "webhook_credential" => "start the runbook from a webhook with cavra hook add",
+        "webhook_service" or "webhook_credential" => "use 'cavra hook add' to create a webhook that starts the runbook",
         "job_slice_count" => "a single run covers all hosts",
         "use_fact_cache" => "facts are gathered in each run",
         _ => "runbooks have no equivalent field; reproduce its effect in the step",

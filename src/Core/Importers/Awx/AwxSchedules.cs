@@ -33,13 +33,13 @@ internal sealed class AwxSchedules(DateTimeOffset now, AwxInventories inventorie
         var what = $"the schedule {title}";
         if (schedule["enabled"] is SourceText { IsNo: true })
         {
-            draft.Miss(schedule.Line, $"{what}: it is disabled", "when you need it, add it with cavra schedule add");
+            draft.Miss(schedule.Line, $"{what}: it is disabled", "if you need it, add it with 'cavra schedule add'");
             return;
         }
 
         if (RecurrenceRule.Read(schedule.Text("rrule") ?? "", now, out var problem) is not { } rule)
         {
-            draft.Miss(schedule.Line, $"{what}, which has no cron equivalent: {problem}", "add the schedule manually with cavra schedule add");
+            draft.Miss(schedule.Line, $"{what}, which has no cron equivalent: {problem}", "add the schedule manually with 'cavra schedule add'");
             return;
         }
 

@@ -48,7 +48,7 @@ internal static class AwxSurvey
         Limits(question, input, type, draft);
         Answer(question, before, input, type, draft);
         if (type is not ("text" or "textarea" or "integer" or "float" or "multiplechoice" or "multiselect"))
-            draft.Open(question.Line, $"the question {name}: unsupported type {type}", "set type and pattern to match what the playbook expects");
+            draft.Open(question.Line, $"the question {name}: unsupported type {type}", "set 'type' and 'pattern' to match what the playbook expects");
     }
 
     private static DraftInput Input(SourceMap question, string name, string type)
@@ -73,7 +73,7 @@ internal static class AwxSurvey
             input.Pattern = NumberPattern.Of(least, most, type == "integer");
             if (input.Pattern is null)
                 draft.Miss(question.Line, $"{input.Name}: from {least} to {most}",
-                    "no number is in this range, so set the intended pattern manually");
+                    "this range contains no numbers, so set the intended pattern manually");
         }
         else if (type is "text" or "textarea" && least > 0)
         {

@@ -29,7 +29,7 @@ internal static class AwxWorkflow
         if (Line(Nodes(workflow)) is not { Count: > 0 } nodes)
         {
             export.Miss(workflow.Line, $"the workflow {name}: it has branches or no nodes",
-                "create a runbook with a step for each node, setting use: to the node's runbook ID and adding when conditions");
+                "create a runbook with one step for each node, set each step's 'use' field to the node's runbook ID, and add 'when' conditions for the branches");
             return null;
         }
 
@@ -91,7 +91,7 @@ internal static class AwxWorkflow
         if (key?.Type is "project" or "inventory_source")
         {
             draft.Miss(node.Line, $"the update of {key.Name}", key.Type == "project"
-                ? "playbooks are saved with their runbook; sync the repository with cavra source add"
+                ? "playbooks are saved with their runbook; use 'cavra source add' to sync the repository"
                 : "inventory sources sync automatically");
             return;
         }
@@ -100,7 +100,7 @@ internal static class AwxWorkflow
         if (key is null || export.Find(key) is not { } used)
         {
             draft.MissStep(node.Line, title, $"the node {title}: the template that it starts was not imported",
-                "add the step manually, or set use: to a runbook ID");
+                "add the step manually, or set 'use' to a runbook ID");
             return;
         }
 
@@ -122,7 +122,7 @@ internal static class AwxWorkflow
                 if (own.Type == input.Type) step.With[input.Name] = $"{{{{inputs.{own.Name}}}}}";
                 else draft.Open(step.Line,
                     $"{input.Name} for {used.Id}: an input of a different type has the same "
-                        + "name", "declare a separate input and pass it under with:");
+                        + "name", "declare a separate input and pass it under 'with'");
             }
             else if (value?.Value is SourceText { Text.Length: > 0 } text
                 && !AwxVariables.HasTemplate(text) && !AwxSecrets.IsLikely(value.Name, text))
@@ -131,7 +131,7 @@ internal static class AwxWorkflow
             }
             else if (value is not null)
             {
-                draft.Open(step.Line, $"{input.Name} for {used.Id}", "set its value under with:");
+                draft.Open(step.Line, $"{input.Name} for {used.Id}", "set its value under 'with'");
             }
             else if (input.IsRequired && input.Default is null)
             {
@@ -143,7 +143,7 @@ internal static class AwxWorkflow
         foreach (var other in given.Where(v => !used.Inputs.Exists(i => i.Name == DraftInput.NameOf(v.Name))).DistinctBy(v => v.Name))
         {
             draft.Miss(step.Line, $"the variable {other.Name} for {used.Id}",
-                "if the playbook uses it, declare an input in that runbook and set its value under with:");
+                "if the playbook uses it, declare an input in that runbook and set its value under 'with'");
         }
     }
 
@@ -152,7 +152,7 @@ internal static class AwxWorkflow
         foreach (var field in map.Fields.Where(f => Given.Contains(f.Name) && f.Value is SourceMap or SourceText { Text.Length: > 0, IsNo: false }))
         {
             draft.Open(field.Line, $"{field.Name} of {owner}",
-                "the steps of another runbook cannot be overridden; declare an input in that runbook and set its value under with:");
+                "the steps of another runbook cannot be overridden; declare an input in that runbook and set its value under 'with'");
         }
     }
 }

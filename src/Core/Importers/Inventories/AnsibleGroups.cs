@@ -29,7 +29,7 @@ internal sealed class AnsibleGroups(HostFileBuilder found)
                 _hosts.Add(name, host = new Host(line));
             }
 
-            if (++_memberships > MostMemberships) throw new HostFileException(line, "The file has too many group memberships in total.");
+            if (++_memberships > MostMemberships) throw new HostFileException(line, "The file defines too many group memberships.");
             members.Add(name);
             foreach (var (key, value) in variables) host.Variables[key] = value;
         }

@@ -72,25 +72,25 @@ internal static partial class RundeckJob
             draft.Miss(
                 job["multipleExecutions"]!.Line,
                 "multipleExecutions: true",
-                "a run locks its hosts; set lock: false on steps that can run concurrently"
+                "a run locks its hosts; set 'lock: false' on steps that can run concurrently"
             );
         else if (hosts is null && job["multipleExecutions"] is { } once)
             draft.Miss(
                 once.Line,
                 "multipleExecutions: false",
-                "to prevent concurrent runs, set targets to a shared resource, such as targets: [backup]"
+                "to prevent concurrent runs, set 'targets' to a shared resource, such as targets: [backup]"
             );
         if (job.IsYes("nodeFilterEditable"))
             draft.Miss(
                 job["nodeFilterEditable"]!.Line,
                 "nodeFilterEditable: true",
-                "to let the operator select hosts, set hosts: \"{{inputs.hosts}}\" and declare an input of type hosts"
+                "to let the operator select hosts, set hosts: \"{{inputs.hosts}}\" and declare an input of type 'hosts'"
             );
         if (job["nodesSelectedByDefault"] is SourceText { IsYes: false } none)
             draft.Open(
                 none.Line,
                 "nodesSelectedByDefault: false",
-                "to let the operator select hosts, set hosts: \"{{inputs.hosts}}\" and declare an input of type hosts"
+                "to let the operator select hosts, set hosts: \"{{inputs.hosts}}\" and declare an input of type 'hosts'"
             );
     }
 
@@ -106,14 +106,14 @@ internal static partial class RundeckJob
     private static void Rest(SourceField part, RunbookDraft draft)
     {
         if (part.Name is "orchestrator" or "runnerSelector" or "runner")
-            draft.Open(part.Line, part.Name, "set hosts and rollout to control which hosts are used and in what order");
+            draft.Open(part.Line, part.Name, "set 'hosts' and 'rollout' to control which hosts are used and in what order");
         else
             draft.Miss(part.Line, part.Name, Instead(part.Name));
     }
 
     private static string Instead(string field) => field switch
     {
-        "schedule" or "schedules" => "schedule the runbook with cavra schedule add, or call cavra run start from your scheduler",
+        "schedule" or "schedules" => "schedule the runbook with 'cavra schedule add', or call 'cavra run start' from your scheduler",
         "notification" => "notifications are configured on the server, not in runbooks",
         "retry" => "set retry: {max_attempts: N} on the steps that are safe to retry",
         _ => "runbooks have no equivalent field; omit it, or reproduce its effect in a step",
@@ -148,7 +148,7 @@ internal static partial class RundeckJob
 
         foreach (var step in draft.Steps) step.Timeout = DurationText.Format(total);
         if (draft.Steps.Find(s => s.Use is not null) is { Use: { } used })
-            draft.Miss(line, $"timeout: {text} for {used}", "set timeout on the steps of that runbook");
+            draft.Miss(line, $"timeout: {text} for {used}", "set 'timeout' on the steps of that runbook");
     }
 
     [GeneratedRegex(@"(?<amount>\d+)\s*(?<unit>[smhd])?", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]

@@ -22,12 +22,12 @@ internal static class RundeckNodes
         if (!parts.Exists(f => f.Name is "filter" or "filterExclude" or "include" or "exclude"))
         {
             draft.Miss(job.Line, "no node filter: the job ran on the Rundeck server",
-                "the steps run in a sandbox on a worker; set hosts, or set connector: host to run them on the worker's own machine");
+                "the steps run in a sandbox on a worker; specify 'hosts', or set 'connector: host' to run them on the worker's own machine");
             return default;
         }
 
         foreach (var part in parts.Where(f => !Known.Contains(f.Name)))
-            draft.Open(part.Line, $"{part.Name} in nodefilters", "add an equivalent selector to hosts");
+            draft.Open(part.Line, $"{part.Name} in nodefilters", "add an equivalent selector to the 'hosts' field");
         var hosts = Hosts(parts, options, draft);
         var dispatch = filters["dispatch"] as SourceMap;
         if (new DraftStep(0, "") { Hosts = hosts }.HasSeveralHosts) Order(dispatch, draft);
@@ -47,7 +47,7 @@ internal static class RundeckNodes
         draft.Open(
             filters[0].Line,
             $"the node filter {shown}",
-            "set hosts to names (web-1, web-2) or labels (group=web, site=fra); until then, the operator selects hosts for each run"
+            "set 'hosts' to host names (web-1, web-2) or labels (group=web, site=fra); until then, the operator selects hosts for each run"
         );
         return draft.HostsInput(filters[0].Line);
     }
@@ -84,7 +84,7 @@ internal static class RundeckNodes
         var threads = dispatch.Text("threadcount");
         if (threads is not null && (!int.TryParse(threads, out var count) || count < 1))
         {
-            draft.Miss(dispatch["threadcount"]!.Line, $"threadcount: {threads}", "set rollout: {at_once: N} to a number or a percentage");
+            draft.Miss(dispatch["threadcount"]!.Line, $"threadcount: {threads}", "set 'rollout: {at_once: N}', where N is a number or a percentage");
             threads = null;
         }
 

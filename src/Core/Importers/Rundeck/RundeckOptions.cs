@@ -108,12 +108,12 @@ internal sealed partial class RundeckOptions
             if (!isSplit || !string.IsNullOrWhiteSpace(delimiter))
             {
                 draft.Miss(input.Line, what,
-                    $"the command receives one string with the values separated by '{delimiter}'; check that enum and pattern allow this");
+                    $"the command receives one string with the values separated by '{delimiter}'; check that 'enum' and 'pattern' allow this");
             }
             else if (draft.Steps.Exists(s => s.Hosts?.Contains(template, StringComparison.Ordinal) == true))
             {
                 draft.Open(input.Line, what,
-                    "the option both selects hosts and supplies command arguments; declare a separate input of type list for the command");
+                    "the option both selects hosts and supplies command arguments; declare a separate input of type 'list' for the command");
             }
             else
             {
@@ -146,15 +146,15 @@ internal sealed partial class RundeckOptions
             draft.Miss(
                 option.Line,
                 $"option {name}: type {type}",
-                type == "file" ? "set type: file on the input; commands receive the file's path" : "inputs have no equivalent type"
+                type == "file" ? "set 'type: file' on the input; commands receive the file's path" : "inputs have no equivalent type"
             );
         if (option.Text("optionValuesPluginType") is not null)
-            draft.Miss(option.Line, $"option {name}: values provided by a plugin", "list the allowed values under enum");
+            draft.Miss(option.Line, $"option {name}: values provided by a plugin", "list the allowed values under 'enum'");
         foreach (var part in option.Fields.Where(f => !Known.Contains(f.Name) && f.Value is not SourceText { Text: "" or "false" }))
             draft.Miss(
                 part.Line,
                 $"option {name}: {part.Name}",
-                part.Name == "valuesUrl" ? "list the allowed values under enum" : "inputs have no equivalent field"
+                part.Name == "valuesUrl" ? "list the allowed values under 'enum'" : "inputs have no equivalent field"
             );
     }
 }

@@ -38,7 +38,7 @@ internal static partial class RundeckSteps
         if (draft.Steps.Count < 2 || strategy is "step-first" or "sequential") return;
         var line = map["strategy"]?.Line ?? map.Line;
         if (strategy != "node-first")
-            draft.Open(line, $"strategy: {strategy}", "steps run sequentially; add when conditions to steps that depend on earlier results");
+            draft.Open(line, $"strategy: {strategy}", "steps run sequentially; add 'when' conditions to steps that depend on earlier results");
         else if (draft.Steps.Exists(s => s.HasSeveralHosts) && !draft.Group(0))
             draft.Open(line, $"strategy: {strategy}",
                 "each step runs on all hosts before the next step starts; combine steps that must run host by host into one script");
@@ -48,7 +48,7 @@ internal static partial class RundeckSteps
     {
         draft.Steps.ForEach(s => s.ContinuesOnFailure = true);
         foreach (var used in draft.Steps.Select(s => s.Use).OfType<string>().Distinct())
-            draft.Miss(line, $"keepgoing for {used}", "set on_failure: continue on the steps of that runbook");
+            draft.Miss(line, $"keepgoing for {used}", "set 'on_failure: continue' on the steps of that runbook");
     }
 
     private static void Add(SourceNode node, RundeckOptions options, RunbookDraft draft, Action<DraftStep> place)
@@ -57,7 +57,7 @@ internal static partial class RundeckSteps
         if ((command["enabled"] ?? (command["jobref"] as SourceMap)?["enabled"]) is SourceText { IsYes: false, Text.Length: > 0 })
         {
             draft.Miss(command.Line, $"the step '{command.Text("description") ?? NameOf(command, Script(command, out _))}': it is disabled",
-                "omit it, or add it as a step with a when condition");
+                "omit it, or add it as a step with a 'when' condition");
             return;
         }
 
@@ -95,7 +95,7 @@ internal static partial class RundeckSteps
         [
             (
                 "interpreterArgsQuoted",
-                "the script and its arguments are passed as separate arguments; to combine them, write the command as a list"
+                "the script and its arguments are passed to the interpreter separately; to combine them, write the command as a list"
             ),
             ("autoSecureInput", "secrets are passed in the credential's environment variable, not on standard input"),
             ("passSecureInput", "secrets are passed in the credential's environment variable, not on standard input"),
@@ -146,7 +146,7 @@ internal static partial class RundeckSteps
         {
             _ when command["jobref"] is SourceMap job => new(
                 $"it runs the job {job.Text("uuid")}",
-                "import that job too, and set use: to its runbook ID"
+                "import that job too, and set 'use' to its runbook ID"
             ),
             _ when command.Text("scriptfile") is { } file => new($"the file {file} on the Rundeck server", "copy the script into the step's command"),
             _ when command.Text("scripturl") is not null => new("a script downloaded from a URL", "copy the script into the step's command"),
