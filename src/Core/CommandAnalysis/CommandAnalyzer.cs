@@ -148,7 +148,7 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
             return;
         if (++_depth > MaxDepth)
         {
-            Hide(OpaqueKinds.Unreadable, "commands are wrapped too deeply");
+            Hide(OpaqueKinds.Unreadable, "wrapper commands are nested too deeply");
             return;
         }
 

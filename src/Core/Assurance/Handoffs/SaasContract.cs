@@ -34,18 +34,18 @@ public static class SaasContract
                 ["contains_saas_backend"] = false,
                 ["contains_license_service"] = false,
                 ["contains_customer_records"] = false,
-                ["purpose"] = "Requests and responses that are safe to show; what they ask for is done by private services.",
+                ["purpose"] = "Request and response formats that are safe to publish. Private services perform the requested operations.",
             },
             ["operations"] = new JsonArray(
                 Operation(
                     Automation,
                     "tenant, scope, cadence and required operating checks",
-                    "readiness of each operating automation, blockers and the private modules that are needed"
+                    "readiness of each operating automation, blockers, and required private modules"
                 ),
                 Operation(
                     Handoff,
                     "tenant, worker mode, required checks and worker targets",
-                    "handoff status, references of scheduler, evidence sink and retry policy, and the private modules that are needed"
+                    "handoff status, references to the scheduler, evidence sink and retry policy, and required private modules"
                 )
             ),
         };
@@ -67,7 +67,7 @@ public static class SaasContract
                 ["worker_targets"] = List(handoff.WorkerTargets),
                 ["handoff_boundary"] = "public request shape only; SaaS automation worker execution is private",
             },
-            "A worker handoff needs the private service: it resolves the tenant, registers the workers and runs the checks.",
+            "A worker handoff requires the private service, which resolves the tenant, registers the workers and runs the checks.",
             new JsonObject
             {
                 ["tenant_id"] = handoff.TenantId,
@@ -83,7 +83,7 @@ public static class SaasContract
                 ["blockers"] = List(handoff.Blockers),
                 ["private_validation_required"] = true,
                 ["boundary"] =
-                    "schedulers, workers, connectors, retries and evidence sinks, and the customer data that they see, stay with the private service",
+                    "schedulers, workers, connectors, retries, evidence sinks and the customer data they process remain in the private service",
             },
             handoff.RequiredChecks,
             "An operator accepts the handoff with POST /api/v1/handoffs; the checks then run on their schedule."
@@ -116,10 +116,10 @@ public static class SaasContract
                 ["required_checks"] = List(automation.RequiredChecks),
                 ["automation_boundary"] = "public request shape only; SaaS operating automation execution is private",
             },
-            "Operating automation needs the private service: it owns the schedules and the systems that the checks look at.",
+            "Operating automation requires the private service, which manages the schedules and the systems being checked.",
             summary,
             automation.RequiredChecks,
-            "Hand the checks to workers with POST /saas/operating-automation/worker-handoff."
+            "To hand off the checks to workers, use POST /saas/operating-automation/worker-handoff."
         );
     }
 

@@ -21,8 +21,8 @@ public static class SaasRequest
         new("schema_version", new ChoiceShape("The schema version of the contract document", [.. Schemas])),
         new("operation", new ChoiceShape("The contract's operation", SaasContract.Automation, SaasContract.Handoff)),
         new(Payload, new TableShape("The request fields, when sent as a contract document", new AnyShape(""), int.MaxValue)),
-        new(Request, new TableShape("The request of a request and response pair returned by the contract", new AnyShape(""), int.MaxValue)),
-        new(Response, new TableShape("The response of that pair", new AnyShape(""), int.MaxValue)),
+        new(Request, new TableShape("The request part of a request/response pair returned by the contract", new AnyShape(""), int.MaxValue)),
+        new(Response, new TableShape("The response part of a request/response pair returned by the contract", new AnyShape(""), int.MaxValue)),
     ]);
 
     /// <summary>What the contract writes around the fields, and what asks for nothing.</summary>

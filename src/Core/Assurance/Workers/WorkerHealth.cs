@@ -168,6 +168,6 @@ public static class WorkerHealthRules
             "retryable_deliveries" => "Accept the retries in the latest plan, then run the worker in live mode.",
             "connector_failure" => "Review the failed deliveries, and check the connector's URL, credentials and responses.",
             "stale_retry_plan" => "Create a new retry plan.",
-            _ => "Enable the worker's schedule again.",
+            _ => "Re-enable the worker's schedule.",
         };
 }

@@ -122,7 +122,7 @@ internal static class Interpreters
         ("sqlcmd", new(Other, "sqlcmd expands $(name) and runs lines that start with !!", Code: "Qqv", Values: "SUPdio")),
         ("usql", new(Other, Positional, Code: "c")),
         ("influx", new(Other, Positional, CodeOptions: ["-execute", "--execute"])),
-        ("mongosh", new(Other, "set a variable with env and read it from process.env", CodeOptions: ["--eval"])),
+        ("mongosh", new(Other, "pass it as an environment variable with 'env' and read it from process.env", CodeOptions: ["--eval"])),
         ("mongo", new(Other, "", CodeOptions: ["--eval"])),
         ("redis-cli", new(Other, "pass it as an argument after the number of keys and read ARGV[1]", Values: "hpasnrid", CodeAfter: "eval",
             EndsAtOperand: true)),

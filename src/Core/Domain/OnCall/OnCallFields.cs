@@ -31,7 +31,7 @@ internal sealed class OnCallFields(JsonElement item, string place, List<string> 
         {
             if (field.Value > 1) errors.Add($"{place}: the field '{field.Key}' appears {field.Value} times. Keep one, or split the object in two.");
             if (known?.Contains(field.Key, StringComparer.Ordinal) != false) continue;
-            var fix = NearMiss.Find(field.Key, known) is { } near ? $"Did you mean '{near}'?" : $"The fields are {string.Join(", ", known)}.";
+            var fix = NearMiss.Find(field.Key, known) is { } near ? $"Did you mean '{near}'?" : $"Valid fields: {string.Join(", ", known)}.";
             errors.Add($"{place}: unknown field '{field.Key}'. {fix}");
         }
 
@@ -66,7 +66,7 @@ internal sealed class OnCallFields(JsonElement item, string place, List<string> 
             return trimmed;
         }
 
-        errors.Add(Describe(name, value, $"{(value is null ? "is missing" : "is empty or not text")}. Write a value such as \"{example}\"."));
+        errors.Add(Describe(name, value, $"{(value is null ? "is missing" : "is empty or not text")}. Use a value such as \"{example}\"."));
         return null;
     }
 
@@ -77,7 +77,7 @@ internal sealed class OnCallFields(JsonElement item, string place, List<string> 
         if (ReadText(name, Example) is not { } text) return null;
         using var iso = JsonDocument.Parse($"\"{JsonEncodedText.Encode(text.Replace(' ', 'T'))}\"");
         if (iso.RootElement.TryGetDateTime(out var time)) return time;
-        Fail(name, $"is not a valid date and time. Write year-month-day and a 24-hour time, such as \"{Example}\".");
+        Fail(name, $"is not a valid date and time. Use year-month-day format and a 24-hour time, such as \"{Example}\".");
         return null;
     }
 

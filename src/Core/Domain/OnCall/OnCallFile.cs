@@ -35,7 +35,7 @@ public sealed record OnCallFile(ImmutableArray<OnCallSource> Schedules, Immutabl
     /// <summary>Validates the text of a file.</summary>
     public static OnCallFile Parse(string text)
     {
-        if (string.IsNullOrWhiteSpace(text)) return Fail("the file is empty. Write [] if there are no schedules.");
+        if (string.IsNullOrWhiteSpace(text)) return Fail("the file is empty. Use [] if there are no schedules.");
         try
         {
             using var document = JsonDocument.Parse(text, Options);
@@ -52,7 +52,7 @@ public sealed record OnCallFile(ImmutableArray<OnCallSource> Schedules, Immutabl
         }
         catch (InvalidOperationException)
         {
-            return Fail("a string has an incomplete \\u escape. Write the character itself.");
+            return Fail("a string has an incomplete \\u escape. Replace it with the literal character.");
         }
     }
 

@@ -53,7 +53,7 @@ internal static class OnCallScheduleReader
     {
         var tenant = fields.ReadText("tenant", "demo") ?? "";
         if (tenant.Any(char.IsUpper))
-            fields.Warn("tenant", $"has capital letters, and tenants are case-sensitive. If tokens say \"{tenant.ToLowerInvariant()}\", write that.");
+            fields.Warn("tenant", $"has capital letters, but tenant names are case-sensitive. If your tokens use \"{tenant.ToLowerInvariant()}\", use the same spelling here.");
         return tenant;
     }
 
@@ -71,7 +71,7 @@ internal static class OnCallScheduleReader
         if (entries is []) fields.Fail("rotation", "is empty. List the people in rotation order.");
         ImmutableArray<string> people = [.. (entries ?? []).Select((p, i) => fields.ReadText($"rotation entry {i + 1}", p, "ann") ?? "")];
         var start = fields.ReadTime("start") ?? default;
-        if (start.Kind != DateTimeKind.Unspecified) fields.Fail("start", "must not have an offset. Write the local time and set zone.");
+        if (start.Kind != DateTimeKind.Unspecified) fields.Fail("start", "must not have an offset from UTC. Use local time and specify the time zone in 'zone'.");
         var days = DefaultDays;
         if (fields.Find("days") is { } value && (value.ValueKind != JsonValueKind.Number || !value.TryGetInt32(out days) || days is < 1 or > MaxDays))
             fields.Fail("days", $"must be a whole number from 1 to {MaxDays}, without quotes.");
@@ -93,12 +93,12 @@ internal static class OnCallScheduleReader
         try
         {
             var shift = OnCallShift.Of(person, from, until, zone);
-            if (shift.Until <= shift.From) fields.Fail("until", "must be later than from: this shift ends before it starts.");
+            if (shift.Until <= shift.From) fields.Fail("until", "must be later than 'from': this shift ends before it starts.");
             return shift;
         }
         catch (ArgumentException)
         {
-            fields.Fail("from or until is out of range. Use a year from 2 to 9998.");
+            fields.Fail("'from' or 'until' is out of range. Use a year from 2 to 9998.");
             return null;
         }
     }

@@ -59,7 +59,7 @@ internal sealed partial class CronDates
             var name = Names.ElementAtOrDefault(i - (fields.Length - 5)) ?? "second";
             if (Jenkins().IsMatch(fields[i]))
                 return $"has an invalid {name} '{Shown(fields[i])}': Jenkins' H syntax is not supported. Use a number, "
-                    + "and set jitter to spread the runs";
+                    + "and set 'jitter' to stagger the runs";
             var alone = Enumerable.Repeat("*", fields.Length).ToArray();
             alone[i] = fields[i];
             try

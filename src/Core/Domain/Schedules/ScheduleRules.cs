@@ -78,7 +78,7 @@ public static class ScheduleRules
             fail(field, message);
         }
 
-        if (schedule.Cron is null == schedule.Every is null) Fail("cron", "is required unless every is set; specify exactly one of the two");
+        if (schedule.Cron is null == schedule.Every is null) Fail("cron", "is required unless 'every' is set; specify exactly one of the two");
         // Without a word it is one that an earlier release stored, which read it so.
         var cron = schedule.Cron is { } line ? CronOf(line, schedule.CronDays ?? CronDays.Both, Fail) : null;
         var every = TimeSpan.Zero;

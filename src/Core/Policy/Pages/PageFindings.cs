@@ -122,7 +122,7 @@ public static partial class PageFindings
             {
                 var account = sudo.Groups["account"] is { Success: true } named ? named.Value : "root";
                 return (PageFindingKind.Question, PageWords.SudoElsewhere().IsMatch(typed)
-                    ? "it connects to another host; move it to its own block and add `# hosts:` and `# become:` at the top"
+                    ? "this command connects to another host; move it to its own block and add `# hosts:` and `# become:` at the top"
                     : $"replace sudo with `# become: {account}` at the top of the block");
             }
 

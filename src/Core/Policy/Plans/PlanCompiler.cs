@@ -78,7 +78,7 @@ public static class PlanCompiler
         if (gatePlanner.TooManyQuorums)
             problems.Add(
                 Refusal.Of("quorum_unsatisfiable",
-                    "The quorums of these steps are too complex to combine into one approval. Use the approval mode per_step.")
+                    "The quorums of these steps are too complex to combine into one approval. Use the per_step approval mode.")
             );
         var plan = new SessionPlan
         {

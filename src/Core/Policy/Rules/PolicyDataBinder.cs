@@ -44,7 +44,7 @@ internal static class PolicyDataBinder
             ],
         };
         if (bounds.High < bounds.Medium)
-            problems.Add(map.Mark, "blast_radius", "high must be greater than or equal to medium.");
+            problems.Add(map.Mark, "blast_radius", "The 'high' threshold must be greater than or equal to the 'medium' threshold.");
         return bounds;
     }
 

@@ -46,12 +46,12 @@ internal static class PolicyShapes
         new FieldShape(
             "sql",
             new ListShape(
-                "The SQL statement types to match.", new ChoiceShape("A kind.", [.. SqlStatements.All.Order(StringComparer.Ordinal)]), 1, 20)
+                "The SQL statement types to match.", new ChoiceShape("A SQL statement type.", [.. SqlStatements.All.Order(StringComparer.Ordinal)]), 1, 20)
         ),
         new FieldShape(
             "opaque",
             new ListShape("The types of opaque command to match. An opaque command is one that policy cannot inspect.",
-                new ChoiceShape("A kind.", [.. OpaqueKinds.All.Order(StringComparer.Ordinal)]), 1, 20)
+                new ChoiceShape("A type of opaque command.", [.. OpaqueKinds.All.Order(StringComparer.Ordinal)]), 1, 20)
         )
     );
 
@@ -61,13 +61,13 @@ internal static class PolicyShapes
         new FieldShape("zone", new TextShape("The time zone for `now`, such as Europe/Berlin. Default: UTC.", 64)),
         new FieldShape("approval", new TextShape("The required approvers, such as 2 of payments.", QuorumExpression.MaxLength)),
         new FieldShape("deny", new TextShape("Denies the change and shows this text as the reason.", 300)),
-        new FieldShape("reason", new TextShape("The reason why approval is required.", 300)),
+        new FieldShape("reason", new TextShape("The reason that approval is required.", 300)),
         new FieldShape("reads", new BooleanShape("Whether the requirement also applies to read-only steps.")),
         new FieldShape("except", new ChoiceShape("The exception that overrides the denial.", "break_glass")));
 
     private static readonly Shape Emergency = new MapShape("An emergency change that an on-call engineer can make without a second approver.",
         new FieldShape("id", new TextShape("A stable, unique ID.", 64, "^[a-z0-9][a-z0-9.-]*$", "lowercase letters, digits, dots and dashes"), true),
-        new FieldShape("on_call", new TextShape("The on-call schedule that the requester must be on call for.", 64), true),
+        new FieldShape("on_call", new TextShape("The schedule for which the requester must be on call.", 64), true),
         new FieldShape(
             "when",
             new TextShape("The condition that every mutating step must meet.", CelExpression.MaxLength, Multiline: true),
@@ -82,7 +82,7 @@ internal static class PolicyShapes
         new FieldShape(
             "reading_asks_nobody",
             new ListShape(
-                "The prod profiles in which steps that are proven read-only need no approval. Default: none.",
+                "The prod profiles that do not require approval for steps proven to be read-only. Default: none.",
                 new ChoiceShape("A profile.", "prod-critical", "prod-standard"),
                 1,
                 2,

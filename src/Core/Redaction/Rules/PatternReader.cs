@@ -81,7 +81,7 @@ internal sealed class PatternReader
         }
 
         if (window > MaxWindow)
-            throw new PatternException($"can require {window} bytes of lookahead; the maximum is {MaxWindow}");
+            throw new PatternException($"the pattern may require up to {window} bytes of lookahead; the maximum is {MaxWindow}");
         return rule;
     }
 

@@ -57,7 +57,7 @@ public static class HostRules
             yield return ("become_credential", "must be a credential ID");
         else if (host is { BecomeCredential: not null, BecomeMethod: BecomeMethod.Doas })
             yield return ("become_credential",
-                "cannot be used with doas, which reads passwords only from a terminal; use nopass in the host's doas.conf");
+                "cannot be used with doas, which reads passwords only from a terminal; use 'nopass' in the host's doas.conf");
         if (host.Labels.Count > MaxLabels) yield return ("labels", $"must have at most {MaxLabels} entries");
         foreach (var (name, value) in host.Labels)
         {

@@ -88,7 +88,7 @@ internal static partial class ValueEffects
                 continue;
             others ??= [plain, .. from name in PlainNames from one in (bool[])[true, false] select Commands(written, Values(values, [], name, one))];
             if (others.Exists(o => i < o.Count && o[i].Program == now.Program && o[i].Reads))
-                return $"means that {now.Program} is no longer read-only, because of \"{Shown(now, then)}\". Use a plain name, and write ./-x for a "
+                return $"produces \"{Shown(now, then)}\", so {now.Program} is no longer read-only. Use a plain name, or the form ./-x for a "
                     + "name that starts with a dash.";
         }
 

@@ -91,7 +91,7 @@ internal sealed partial class RunbookRules
             : StepConnectorTable.Find(step.Connector) is { LeavesFiles: false } ? "with the connector " + step.Connector
             : null;
         if (!step.Keep.IsEmpty && kind is not null)
-            Add(path + ".keep", $"A step {kind} does not produce artifacts. Use keep on a step that runs a command.");
+            Add(path + ".keep", $"A step {kind} does not produce artifacts. Use 'keep' on a step that runs a command.");
     }
 
     /// <summary>What its connector says of a step's command holds for the others too: an input in the text of SQL would be SQL there too.</summary>
@@ -134,7 +134,7 @@ internal sealed partial class RunbookRules
                     : "This field is not allowed in "
                     + "the outputs of a manual step.");
             if (step.Ask is not null && output["name"] is RawScalar { Text: StepQuestion.AnswerOutput })
-                Add($"{path}.outputs[{i}].name", "The output name answer is reserved in manual steps. Choose another name.");
+                Add($"{path}.outputs[{i}].name", "The output name 'answer' is reserved in manual steps. Choose another name.");
         }
 
         if (step.Ask is { Values: not [] } && step.StepId is null)
@@ -192,7 +192,7 @@ internal sealed partial class RunbookRules
             return $"{name} is not a valid reference. Use inputs.NAME or steps.ID.NAME.";
         if (_uses.Contains(id))
             return StepCondition.Facts.Contains(output)
-                ? $"{id} refers to all steps of another runbook, which have no single {output}. Use one of that runbook's outputs."
+                ? $"{id} includes the steps of another runbook, so it has no single {output}. Use one of that runbook's outputs."
                 : null;
         if (!_found.TryGetValue(id, out var names))
             return $"No earlier step has the id {id}." + Near(id, _found.Keys.Concat(_uses));

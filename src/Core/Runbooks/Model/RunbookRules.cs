@@ -127,7 +127,7 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
         if (!isStored && step.OnFailure == OnFailure.Fail && Find("environments") is not null && runbook.Environments.Contains(TargetEnvironment.Prod))
             Add(
                 path + ".on_failure",
-                "on_failure: fail is not allowed in prod, where rollback is mandatory. Use pause or rollback, or remove prod from environments."
+                "on_failure: fail is not allowed in prod, where rollback is mandatory. Use 'pause' or 'rollback', or remove prod from 'environments'."
             );
     }
 

@@ -83,7 +83,7 @@ internal static class StepFields
         {
             IsShared = true,
         },
-        new("connector", new ChoiceShape("The connector that runs the step. Default: command, or ssh if hosts is set.", StepConnectorTable.Names),
+        new("connector", new ChoiceShape("The connector that runs the step. Default: command, or ssh if 'hosts' is set.", StepConnectorTable.Names),
             (s, read) => s.Connector = read.Text("connector") ?? StepParts.ConnectorFor(StepParts.ReadHosts(read, s)),
             (json, s) => json.Text("connector", s.Connector == StepConnectorTable.Default ? null : s.Connector)),
         new("hosts", StepParts.Hosts, (s, read) => s.Hosts = StepParts.ReadHosts(read, s), (json, s) => json.Texts("hosts", s.Hosts))
@@ -129,7 +129,7 @@ internal static class StepFields
             Shown = s => s.Services,
         },
         StepField.Text("id", StepParts.Name("The ID that later steps use to refer to this step's outputs."), s => s.StepId, (s, v) => s.StepId = v),
-        new("ask", new TextShape("Instructions for a manual step, in Markdown. Use instead of command.", 8000, Multiline: true),
+        new("ask", new TextShape("Instructions for a manual step, in Markdown. Use instead of 'command'.", 8000, Multiline: true),
             StepParts.ReadAsk, (json, s) => json.Text("ask", s.Ask is null ? null : s.Command.Argv[^1]))
         {
             Since = FormatLevel.Third,

@@ -78,7 +78,7 @@ internal static class StepParts
                 new ChoiceShape("A condition.", "failure", "manual"), 1, 2, Unique: true)
         ),
         new FieldShape("ask", new TextShape(
-            "Instructions for rolling back a manual step, in Markdown. Use instead of command.", 8000, Multiline: true))
+            "Instructions for rolling back a manual step, in Markdown. Use instead of 'command'.", 8000, Multiline: true))
         {
             Since = FormatLevel.Fourth,
         },
@@ -182,7 +182,7 @@ internal static class StepParts
 
     public static readonly Shape Expect = new MapShape("The success criteria for the step.",
         new FieldShape("exit_code", new IntegerShape("The expected exit code. Default: 0.", 0, 255)),
-        new FieldShape("stdout_matches", new TextShape("A regular expression that must match in standard output.", 1024)));
+        new FieldShape("stdout_matches", new TextShape("A regular expression that the step's standard output must match.", 1024)));
 
     public static void ReadExpect(RunbookStep step, RawReader read)
     {
@@ -251,7 +251,7 @@ internal static class StepParts
 
     public static readonly Shape Rollout = new MapShape("How the step is rolled out across its hosts.",
         new FieldShape("at_once", new ShareShape("The maximum number of hosts to run on in parallel. Default: 1.")),
-        new FieldShape("stop_after", new ShareShape("The number of failed hosts after which no more hosts are started. Default: 1.")),
+        new FieldShape("stop_after", new ShareShape("The number of host failures that stops the step from starting on more hosts. Default: 1.")),
         new FieldShape("canary", new IntegerShape(
             "The number of hosts that run first and must succeed before the others start. Default: none.", 0, 1000)));
 

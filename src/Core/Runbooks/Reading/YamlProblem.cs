@@ -7,7 +7,7 @@ namespace Cavra.Actors.Runbooks.Reading;
 internal static class YamlProblem
 {
     public const string NonBreakingSpace =
-        "The line contains a non-breaking space, often copied from a document or web page. Replace it with a regular space.";
+        "The line contains a non-breaking space, probably copied from a document or web page. Replace it with a regular space.";
 
     private static readonly SearchValues<char> Typographic = SearchValues.Create("\u2018\u2019\u201A\u201C\u201D\u201E\u00AB\u00BB");
 

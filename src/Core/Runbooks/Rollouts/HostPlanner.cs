@@ -80,9 +80,9 @@ internal sealed class HostPlanner(IReadOnlyDictionary<string, InventoryHost> inv
     {
         var jump = host.JumpHost is { } name ? Freeze(inventory[name], ref problem) : null;
         if (host is { KeyCredential: null, Certificate: false })
-            problem ??= $"{host.Name} has no SSH key. Assign a key credential with cavra host add {host.Name} --key CREDENTIAL.";
+            problem ??= $"{host.Name} has no SSH key. Assign a key credential with 'cavra host add {host.Name} --key CREDENTIAL'.";
         if (host.HostKeys.IsDefaultOrEmpty)
-            problem ??= $"The host key of {host.Name} is unknown. Save it with cavra host scan {host.Name}, or pass --host-key.";
+            problem ??= $"The host key of {host.Name} is unknown. Save it with 'cavra host scan {host.Name}', or pass --host-key.";
         return problem is not null ? null : new PlannedHost
         {
             Name = host.Name,

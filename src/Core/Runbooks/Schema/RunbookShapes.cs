@@ -47,7 +47,7 @@ internal static class RunbookShapes
     private static readonly FieldShape OpenPoints = new(
         OpenPoint.Field,
         new ListShape(
-            "Items that an import could not convert and that affect what runs. Resolve and delete each item before you save the runbook.",
+            "Items that could not be converted during import and that affect how the runbook runs. Resolve and delete each item before you save the runbook.",
             new TextShape("The unresolved item and how to resolve it.", OpenPoint.MaxLength),
             0,
             OpenPoint.Most
@@ -78,12 +78,12 @@ internal static class RunbookShapes
     public static readonly MapShape Step = new("A step: a command, an included runbook, or a rolling update.",
     [
         .. OwnFields,
-        new FieldShape("use", new TextShape("The runbook whose steps are included here. Use instead of command.", 128, RunbookId, RunbookIdWords)),
+        new FieldShape("use", new TextShape("The runbook whose steps are included here. Use instead of 'command'.", 128, RunbookId, RunbookIdWords)),
         new FieldShape("with", new TableShape("The inputs to pass to the included runbook.", GivenValue, MaxInputs)),
         new FieldShape(
             StepWave.Field,
             new ListShape(
-                "The steps of a rolling update. They run for one wave of hosts at a time. Use instead of command.",
+                "The steps of a rolling update. They run on one wave of hosts at a time. Use instead of 'command'.",
                 new MapShape("A step of the rolling update.", [.. OwnFields.Where(f => f.Name is not ("ask" or "answers" or "by"))]),
                 1,
                 MaxSteps

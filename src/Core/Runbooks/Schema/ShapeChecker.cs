@@ -181,7 +181,7 @@ internal sealed class ShapeChecker(ProblemList problems)
         if (text.Length == 0 && !shape.AllowEmpty || !shape.AllowEmpty && string.IsNullOrWhiteSpace(text))
             return "Must not be empty.";
         if (text.Length > shape.MaxLength)
-            return $"Must be at most {shape.MaxLength} characters, but has {text.Length}.";
+            return $"Must have at most {shape.MaxLength} characters, but has {text.Length}.";
         if (TextSafety.Problem(text, shape.Multiline) is { } unsafeText)
             return $"The text {unsafeText}.";
         if (
@@ -196,7 +196,7 @@ internal sealed class ShapeChecker(ProblemList problems)
     private static string? WordProblem(string text, WordShape shape)
     {
         if (text.Length > shape.MaxLength)
-            return $"Must be at most {shape.MaxLength} characters, but has {text.Length}.";
+            return $"Must have at most {shape.MaxLength} characters, but has {text.Length}.";
         return TextSafety.Problem(text, multiline: true) is { } problem ? $"The text {problem}." : null;
     }
 

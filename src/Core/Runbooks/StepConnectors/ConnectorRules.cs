@@ -29,12 +29,12 @@ internal static class ConnectorRules
         if (step.Hosts.IsEmpty)
             yield return ("hosts", $"A step with connector: {step.Connector} needs hosts.");
         if (!step.Writable.IsEmpty)
-            yield return ("writable", "writable applies only to steps on the worker. On remote hosts, the user's own permissions apply.");
+            yield return ("writable", "'writable' applies only to steps on the worker. On remote hosts, the user's own permissions apply.");
         if (!step.Network.IsEmpty)
-            yield return ("network", "network applies only to steps on the worker. Remote hosts use their own network settings.");
+            yield return ("network", "'network' applies only to steps on the worker. Remote hosts use their own network settings.");
         if (!connector.TakesAllHosts && step.Credentials.FirstOrDefault(c => c.Env is null) is { } file)
             yield return ("credentials",
-                $"The credential {file.Id} requires env. On remote hosts, credentials are passed as environment variables, not as files.");
+                $"The credential {file.Id} requires 'env'. On remote hosts, credentials are passed as environment variables, not as files.");
     }
 
     private static IEnumerable<(string Field, string Message)> OfWorker(RunbookStep step)
@@ -43,8 +43,8 @@ internal static class ConnectorRules
             yield return ("hosts", $"A step with connector: {step.Connector} runs on the worker and cannot have hosts.");
         if ((step.Become ?? step.Rollback?.Become) is not null)
             yield return ("become",
-                "become applies only to steps that run on hosts over SSH. Steps on the worker always run as an unprivileged user.");
+                "'become' applies only to steps that run on hosts over SSH. Steps on the worker always run as an unprivileged user.");
         if (!step.Services.IsEmpty && step.Connector != "host")
-            yield return ("services", "services requires connector: host.");
+            yield return ("services", "'services' requires 'connector: host'.");
     }
 }

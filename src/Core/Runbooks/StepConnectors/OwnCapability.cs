@@ -5,7 +5,7 @@ namespace Cavra.Actors.Runbooks.StepConnectors;
 /// <summary>A capability that workers offer by themselves: no operator names it.</summary>
 /// <param name="Name">The word by which steps ask for it.</param>
 /// <param name="Advice">What brings it to a worker that lacks it.</param>
-public sealed record OwnCapability(string Name, string Advice = "start a worker of this version")
+public sealed record OwnCapability(string Name, string Advice = "start a worker that runs this version of Cavra")
 {
     /// <summary>The program that a worker's machine needs for it; null for none.</summary>
     public string? Program { get; init; }

@@ -87,7 +87,7 @@ public static class StepOutputReader
                 };
                 if (isThere)
                     continue;
-                problem = $"the JSON document has no {pointer}";
+                problem = $"the JSON document has no value at {pointer}";
                 return null;
             }
 

@@ -9,7 +9,7 @@ internal sealed class NoRunbooks : IUsableRunbooks
 
     public UsableRunbook? Find(string runbookId, out string? problem)
     {
-        problem = $"{runbookId} is not available locally. To validate against the server, run cavra runbook validate FILE.";
+        problem = $"{runbookId} is not available locally. To validate against the server, run 'cavra runbook validate FILE'.";
         return null;
     }
 }

@@ -126,6 +126,6 @@ internal sealed class UsedInputs(Runbook outer, Runbook used, string prefix, Rep
         else if (!given.IsList && InputTemplate.Parse(given.Texts[0]) is [TemplatePart.Input file] && _outer[file.Name].Contains(InputType.File))
             _names[input.Name] = file.Name;
         else
-            report("with." + given.Name, $"{input.Name} of {used.RunbookId} requires a file. Pass an input of type file, as {{{{inputs.NAME}}}}.");
+            report("with." + given.Name, $"{input.Name} of {used.RunbookId} requires a file. Pass a file input in the form {{{{inputs.NAME}}}}.");
     }
 }

@@ -46,7 +46,7 @@ public static class ChannelEnds
         new(1003, NotText, "The worker sent a binary message."),
         new(1008, TooManyFaults, "More than 100 frames on the channel were malformed."),
         new(1008, "worker_not_registered", "The worker unregistered or never registered."),
-        new(1009, TooLarge, "A message was larger than 1 MiB, or than 256 KiB without the subprotocol."),
+        new(1009, TooLarge, "A message exceeded the size limit of 1 MiB (256 KiB if the subprotocol is not used)."),
     ];
 }
 

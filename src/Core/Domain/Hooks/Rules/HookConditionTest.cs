@@ -78,7 +78,7 @@ internal sealed class HookConditionTest
     {
         if (JsonPointer.Problem(condition.Pointer) is { } pointer) return ("pointer", pointer);
         var tests = new object?[] { condition.EqualTo, condition.OneOf, condition.Pattern, condition.Exists }.Count(t => t is not null);
-        if (tests != 1) return ("pointer", "requires exactly one of equals, one_of, pattern or exists");
+        if (tests != 1) return ("pointer", "requires exactly one of 'equals', 'one_of', 'pattern' or 'exists'");
         if (condition.OneOf is { } choices && choices.Length is 0 or > MaxChoices) return ("one_of", $"must have 1 to {MaxChoices} values");
         return condition.Pattern is { Length: > MaxPattern } ? ("pattern", $"must have at most {MaxPattern} characters") : default;
     }

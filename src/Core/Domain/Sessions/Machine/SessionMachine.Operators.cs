@@ -86,7 +86,7 @@ internal static partial class SessionMachine
     {
         var again = Repeated(turn.Session);
         if (again.IsEmpty)
-            return SessionTurn.Refuse("nothing_to_retry", "there is no failed, rejected or rolled-back step to retry; use resume to continue");
+            return SessionTurn.Refuse("nothing_to_retry", "there is no failed, rejected or rolled-back step to retry; resume the run to continue");
         turn.Emit(new SessionDirective { Directive = "retry", Reason = given.Reason });
         foreach (var number in again.Reverse())
         {

@@ -59,7 +59,7 @@ internal static class Waiting
             : string.Join(", ", locks.Select(l => $"target {l.Target}, locked by run {l.HeldBySession}")),
         _ when session.Placement.Kind == PlacementKind.Seeking => session.Placement.NextTryAt > now
             ? "the retry delay after a failed assignment"
-            : Gates.ApprovedWorker(session) is { } approved ? $"a matching worker; any worker other than {approved} requires a new approval"
+            : Gates.ApprovedWorker(session) is { } approved ? $"a matching worker (the step must be approved again if it runs on a worker other than {approved})"
             : "a matching worker",
         _ when session.Placement.Kind == PlacementKind.Offered =>
             $"worker {session.Placement.Worker} to acknowledge the run and pass its pre-flight checks",
@@ -67,7 +67,7 @@ internal static class Waiting
         _ when session.Run is { Key.IsRollback: true } run => $"the rollback of step {run.Key.Step} on worker {session.Placement.Worker}",
         _ when session.Run is { } run && awaitsTurn => $"a free slot for step {run.Key.Step} on worker {session.Placement.Worker}",
         _ when session.Run is { } run => $"step {run.Key.Step} on worker {session.Placement.Worker}",
-        _ => NextTryAt(session) is null ? "nothing" : $"the retry delay of step {session.Cursor}",
+        _ => NextTryAt(session) is null ? "nothing" : $"the next retry of step {session.Cursor}",
     };
 
     /// <summary>When something is tried again by the clock.</summary>

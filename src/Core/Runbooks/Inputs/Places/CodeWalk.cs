@@ -90,7 +90,7 @@ internal sealed class CodeWalk(IReadOnlyList<TemplatePlace> places, InputFlow? f
         foreach (var code in read.Code)
             Code(code, row, program, arguments);
         if (read.File is { Text: "" or [>= TemplateMark.First and <= TemplateMark.Last, ..] } file)
-            Refuse([file], $"{{0}} would select the file that {program} runs. Prefix it with the file's directory");
+            Refuse([file], $"{{0}} would determine which file {program} runs. Prefix it with the file's directory");
         if (_flow is not null && read.ReadsInput)
             Input(row, program);
         foreach (var operand in read.Operands.Where(o => o.Text is [>= TemplateMark.First and <= TemplateMark.Last, ..]))
@@ -159,7 +159,7 @@ internal sealed class CodeWalk(IReadOnlyList<TemplatePlace> places, InputFlow? f
             Apply(text[at], Quoting.OfShell(contexts[at], text, at), problem);
         var parsed = ShellScript.Parse(text, isBash);
         Refuse(parsed.Functions.Concat(parsed.Assigned.Select(a => a.Name)).Select(n => new ShellWord(n)),
-            "{0} would select a function or variable in the script");
+            "{0} would determine the name of a function or variable in the script");
         var outer = (_positional, _flow);
         (_positional, _flow) = (positional, new InputFlow(parsed, places, _flow));
         foreach (var command in parsed.Commands)

@@ -135,7 +135,7 @@ public sealed class AnsibleConnector : StepConnector
             .Select(PlaybookCall.WrittenProblem).FirstOrDefault(p => p is not null) is { } variable)
             yield return ("command", variable);
         if (step.Expect != new StepExpectation(0, null))
-            yield return ("expect", "expect is not supported for playbooks. Ansible reports success or failure for each host.");
+            yield return ("expect", "'expect' is not supported for playbooks. Ansible reports success or failure for each host.");
     }
 
     /// <inheritdoc/>

@@ -61,7 +61,7 @@ public sealed partial record PlaybookCall
 
     /// <summary>What is wrong with a variable as its author wrote it: several in one word are one to this system.</summary>
     public static string? WrittenProblem(string variable) => variable is not ['{' or '@', ..] && Another().IsMatch(variable)
-        ? $"{variable} sets one variable to a value that contains an equals sign. Use a separate -e for each variable, or pass a JSON object."
+        ? $"{variable} would set a single variable to a value that contains an equals sign. Use a separate -e for each variable, or pass a JSON object."
         : null;
 
     private PlaybookCall With(string playbook, ref string? problem)

@@ -45,7 +45,7 @@ internal static partial class PlaybookFailure
     public static ConnectorFailure NotNamed(ConnectorCall call, PlannedHost host)
     {
         var groups = PlaybookInventory.GroupsOf(host).ToList();
-        var known = groups.Count == 0 ? "it is in no group" : $"its groups are {string.Join(", ", groups)}";
+        var known = groups.Count == 0 ? "it does not belong to any group" : $"its groups are {string.Join(", ", groups)}";
         var plays = string.Join(" and ", PlaybookCall.Read(call.Command.Argv, out _)?.Playbooks ?? []);
         return new(StepOutcome.NotRun, StepReason.ExitCode, $"no play in {plays} matches {host.Name}: {known}");
     }

@@ -98,7 +98,7 @@ public static class ServiceRequests
             .FirstOrDefault(unit => !ServiceUnits.IsName(unit) || !units.Any(own => ServiceUnits.Full(own) == ServiceUnits.Full(unit)));
         return foreign is null
             ? null
-            : $"this step is not allowed to {operands[0]} {foreign}: it lists "
+            : $"this step is not allowed to {operands[0]} {foreign} because it lists "
                 + $"{(units.IsEmpty ? "no services" : "services: " + string.Join(", ", units))}";
     }
 }

@@ -75,7 +75,7 @@ public sealed partial record SqlCall
             : rest.Count == 0 || !Uri.TryCreate(rest[0], UriKind.Absolute, out var at) || !Schemes.Contains(at.Scheme) || at.Host.Length == 0
                 ? "The first argument must be the database URL, such as postgresql://monitor@db-1:5432/app."
             : at.UserInfo.Contains(':', StringComparison.Ordinal)
-                ? "The URL must not contain a password. Add a credential with env: DB_PASSWORD to the step."
+                ? "The URL must not contain a password. Add a credential to the step with 'env: DB_PASSWORD'."
             : rest.Count == 1 ? "A SQL statement is required after the URL."
             : AddressText.PathProblem(rest[0]);
         if (problem is not null)

@@ -18,7 +18,7 @@ internal static partial class HostKeys
         if (!isOther)
             return null;
         var known = string.Join(" or ", host.HostKeys.Select(InventoryHost.FingerprintOf));
-        var shown = FingerprintText().Matches(said).Select(match => match.Value).LastOrDefault() ?? "a key of another type";
+        var shown = FingerprintText().Matches(said).Select(match => match.Value).LastOrDefault() ?? "a key of a different type";
         return $"{host.Name} presented an unexpected host key: {shown}, but the inventory has {known}. Nothing was run on the host. If the host was "
             + "reinstalled, save its new key. Otherwise, this may be a man-in-the-middle attack";
     }

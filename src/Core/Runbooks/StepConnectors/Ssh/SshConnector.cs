@@ -19,7 +19,7 @@ public sealed class SshConnector : StepConnector
     /// <summary>Capability of a worker that can log in by a certificate.</summary>
     public const string CertificateCapability = "ssh-certificates";
 
-    private const string CertificateAdvice = " The host did not accept the certificate. Compare its sshd_config with cavra host ca, check its "
+    private const string CertificateAdvice = " The host did not accept the certificate. Compare its sshd_config with the output of 'cavra host ca', check its "
         + "clock, and check that login_from matches the address in its log";
 
     /// <inheritdoc/>
