@@ -9,7 +9,7 @@ using ModelContextProtocol.Server;
 namespace Cavra.Actors.ApiHost.Mcp;
 
 /// <summary>
-/// The Model Context Protocol at <c>/mcp</c> (docs/guides/ai-agents.md): what AI agents may do here, each tool a request of the HTTP API for its caller.
+/// The Model Context Protocol endpoint, <c>/mcp</c> (docs/guides/ai-agents.md). Each tool calls the HTTP API on behalf of its caller.
 /// </summary>
 internal sealed class McpRoutes(ApiSettings settings, AgentSignIn signIn)
 {

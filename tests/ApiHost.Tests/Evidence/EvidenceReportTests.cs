@@ -63,7 +63,7 @@ public sealed class EvidenceReportTests(ApiFixture fixture)
                 now(), now() FROM generate_series(1, 10000) n
             """);
 
-        (await tenant.Auditor.Get($"{Path}/archive?{Range}")).ShouldName("since").Text.ShouldContain("10,000 runs");
+        (await tenant.Auditor.Get($"{Path}/archive?{Range}")).ShouldName("since").Text.ShouldContain("10,000 or more runs");
     }
 
     private static async Task<(long First, long Second)> TwoRuns(Tenant tenant)

@@ -38,6 +38,8 @@ public sealed class RecordedDataTests
 
         // The host polls the source at its start and reports that the recorded repository is gone.
         differences.RemoveAll(d => d.Contains("sources/ops.state.problem", StringComparison.Ordinal));
+        // This description is computed, not stored, and was reworded.
+        differences.RemoveAll(d => d.EndsWith("effect: was \"undo nothing: end here\", is \"end the run without rolling back\"", StringComparison.Ordinal));
         differences.ShouldBeEmpty();
         var version = long.Parse((await database.ReadAsync("SELECT version::text FROM credentials WHERE credential_id = 'cred-stored'"))[0]);
         using var secret = await host.Api.Services.GetRequiredService<SealedValues>()

@@ -68,7 +68,7 @@ public class ScheduleRouteTests(ApiFixture fixture)
 
     [Theory]
     [InlineData("cron", "0 3 31 2 *", "never matches a date")]
-    [InlineData("cron", "H 3 * * *", "as minute")]
+    [InlineData("cron", "H 3 * * *", "invalid minute")]
     [InlineData("cron", "* * *", "5 fields")]
     [InlineData("every", "30s", "at least a minute")]
     [InlineData("time_zone", "Europe/Berlim", "Did you mean Europe/Berlin?")]

@@ -249,7 +249,7 @@ public sealed class RunSteerTests
             cli.Out.ShouldContain($"""
                 to continue, run one of:
                   {ThisCommand.Name} run directive 7 retry    --reason TEXT   # run step 1 again
-                  {ThisCommand.Name} run directive 7 cancel   --reason TEXT   # undo nothing: end here
+                  {ThisCommand.Name} run directive 7 cancel   --reason TEXT   # end the run without rolling back
 
                 """);
             cli.Out.ShouldNotContain("rollback");

@@ -24,7 +24,7 @@ internal static class Samples
 
     /// <summary>A run that Olga paused, with what it accepts.</summary>
     internal const string Choices = """
-        "stopped_by":"olga","detail":"look first","directives":[{"directive":"retry","effect":"run step 1 again","steps":[1]},{"directive":"cancel","effect":"undo nothing: end here","steps":[]}],
+        "stopped_by":"olga","detail":"look first","directives":[{"directive":"retry","effect":"run step 1 again","steps":[1]},{"directive":"cancel","effect":"end the run without rolling back","steps":[]}],
         """;
 
     internal static string Approval(int step, string state = "notified") =>

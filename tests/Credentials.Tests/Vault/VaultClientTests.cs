@@ -142,7 +142,7 @@ public sealed class VaultClientTests : IAsyncLifetime
     [InlineData("ROLE_ID")]
     [InlineData("SECRET_ID_FILE")]
     public void AMissingSetting_IsNamed(string name) =>
-        Should.Throw<VaultSettingException>(() => Options((name, null))).Message.ShouldContain($"CAVRA_VAULT__{name} is missing");
+        Should.Throw<VaultSettingException>(() => Options((name, null))).Message.ShouldContain($"CAVRA_VAULT__{name} is required");
 
     [Fact]
     public void WithoutAddress_ThereIsNoVault() => Options(("ADDRESS", null)).ShouldBeNull();

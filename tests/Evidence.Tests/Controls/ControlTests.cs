@@ -202,7 +202,7 @@ public sealed class ControlTests : IDisposable
 
     [Fact]
     public async Task SelfApproval_BySeveralVoters_NamesAllOfThem() =>
-        (await Ask("no-self-approval", Run(7, Vote("bot", "otto"), Vote("otto")))).Answers.ShouldHaveSingleItem().Why.ShouldStartWith("bot, otto ");
+        (await Ask("no-self-approval", Run(7, Vote("bot", "otto"), Vote("otto")))).Answers.ShouldHaveSingleItem().Why.ShouldStartWith("approved by bot, otto ");
 
     private const string Created =
         """{"ticket_id":"INC-1","requested_by":"otto","runbook_id":"rb-disk-pressure","environment":"prod","facts":null}""";

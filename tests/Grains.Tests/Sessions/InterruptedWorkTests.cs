@@ -85,7 +85,7 @@ public class InterruptedWorkTests
         play.Tell(confirmation);
 
         play.State.ShouldBe(SessionState.Paused);
-        play.It.Detail!.ShouldContain("confirmed that it has stopped");
+        play.It.Detail!.ShouldContain("confirmed that the step has stopped");
     }
 
     [Fact]

@@ -17,7 +17,7 @@ public class SessionDirectivesTests
 
         play.It.Detail.ShouldBe("rolled back steps 1, 2; the effects of step 2 are unknown; waiting for an operator");
         Choices(play).ShouldBe(
-            ["Retry: run steps 1, 2 again", "Resume: continue with step 3, skipping steps 1, 2", "Cancel: undo nothing: end here"]);
+            ["Retry: run steps 1, 2 again", "Resume: continue with step 3, skipping steps 1, 2", "Cancel: end the run without rolling back"]);
 
         play.Ask(new GiveDirective(DirectiveKind.Resume, "go on") { Actor = Operator });
         play.Succeed().State.ShouldBe(SessionState.Completed);
@@ -46,7 +46,7 @@ public class SessionDirectivesTests
 
         Choices(play).ShouldBe([
             "Rollback: retry the rollback: roll back steps 2, 1, then mark the run as failed", "Retry: skip the rollback and run step 3 again",
-            "Resume: skip the rollback and finish the run, skipping step 3", "Cancel: undo nothing: end here"]);
+            "Resume: skip the rollback and finish the run, skipping step 3", "Cancel: end the run without rolling back"]);
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public class SessionDirectivesTests
         play.Succeed();
 
         SessionViews.Of(play.It).StoppedBy.ShouldBe("olga");
-        Choices(play).ShouldBe(["Resume: continue with step 2", "Cancel: undo nothing: end here"]);
+        Choices(play).ShouldBe(["Resume: continue with step 2", "Cancel: end the run without rolling back"]);
         Waiting.For(play.It, play.Now, [], awaitsTurn: false).ShouldBe("an operator action (resume, cancel); paused by olga: look first");
     }
 
@@ -81,7 +81,7 @@ public class SessionDirectivesTests
 
         play.State.ShouldBe(SessionState.Paused);
         SessionViews.Of(play.It).StoppedBy.ShouldBeNull();
-        Choices(play).ShouldBe(["Retry: run step 1 again", "Resume: continue with step 2, skipping step 1", "Cancel: undo nothing: end here"]);
+        Choices(play).ShouldBe(["Retry: run step 1 again", "Resume: continue with step 2, skipping step 1", "Cancel: end the run without rolling back"]);
     }
 
     [Fact]

@@ -75,7 +75,7 @@ public class AlertReaderTests
     [InlineData(HookKind.Alertmanager, "{}", "alerts")]
     [InlineData(HookKind.Alertmanager, "[]", "object")]
     [InlineData(HookKind.Alertmanager, """{"alerts": [7]}""", "status")]
-    [InlineData(HookKind.Grafana, """{"alerts": {"status": "firing"}}""", "list")]
+    [InlineData(HookKind.Grafana, """{"alerts": {"status": "firing"}}""", "array")]
     [InlineData(HookKind.Pagerduty, """{"messages": []}""", "PagerDuty v3")]
     [InlineData(HookKind.Pagerduty, """{"event": {"event_type": "incident.triggered", "data": {"type": "incident"}}}""", "event.data.id")]
     [InlineData(HookKind.Opsgenie, """{"alert": {}}""", "action")]
@@ -84,7 +84,7 @@ public class AlertReaderTests
     [InlineData(HookKind.Jira, """{"webhookEvent": "jira:issue_created", "issue": {}}""", "issue.id")]
     [InlineData(HookKind.Servicenow, """{"result": "none"}""", "sys_id")]
     [InlineData(HookKind.Generic, "7", "object")]
-    [InlineData(HookKind.Generic, "[{}, 7]", "list")]
+    [InlineData(HookKind.Generic, "[{}, 7]", "array")]
     public void BodyOfAnotherShape_IsRefused_WithWhatIsWrong(HookKind kind, string body, string named) =>
         Read(kind, body).Problem.ShouldNotBeNull().ShouldContain(named);
 

@@ -68,7 +68,7 @@ public class HookRouterTests
         var alert = Route([Disk, prod]);
 
         (alert.Run, alert.Problem).ShouldBe((null, AlertOutcome.Contradiction));
-        alert.Detail.ShouldBe("rule disk selects dev-flex, but rule prod selects prod-critical");
+        alert.Detail.ShouldBe("conflicting environment profiles: rule disk selects dev-flex, but rule prod selects prod-critical");
         Route([Disk, prod with { EnvironmentProfile = null }]).Run.ShouldNotBeNull();
     }
 

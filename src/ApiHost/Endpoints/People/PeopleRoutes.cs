@@ -13,7 +13,7 @@ using Cavra.Actors.Subjects;
 
 namespace Cavra.Actors.ApiHost.Endpoints.People;
 
-/// <summary>Who may do what, and why (docs/guides/identity-providers.md): those who are configured, and those who called within the last 30 days.</summary>
+/// <summary>Lists configured users and those seen in the last 30 days, with their roles (docs/guides/identity-providers.md).</summary>
 internal sealed class PeopleRoutes(ISubjectDirectory directory, ApiSettings settings, OwnSession own, IApprovalReader approvals)
 {
     /// <summary>Maps the routes.</summary>

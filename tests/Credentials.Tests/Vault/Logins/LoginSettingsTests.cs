@@ -7,7 +7,7 @@ public sealed class LoginSettingsTests
 {
     [Theory]
     [InlineData("AUTH=token", "CAVRA_VAULT__AUTH must be approle, kubernetes, jwt, cert, aws or endpoint, not 'token'")]
-    [InlineData("AUTH=cert CLIENT_CERT_FILE=c", "CAVRA_VAULT__CLIENT_KEY_FILE is missing")]
+    [InlineData("AUTH=cert CLIENT_CERT_FILE=c", "CAVRA_VAULT__CLIENT_KEY_FILE is required")]
     [InlineData("AUTH=cert ADDRESS=http://127.0.0.1:1", "CAVRA_VAULT__ADDRESS must be https for a certificate login")]
     [InlineData("AUTH=aws ROLE=r", "CAVRA_VAULT__AWS_STS_ENDPOINT must be")]
     [InlineData("AUTH=aws ROLE=r AWS_STS_ENDPOINT=http://sts.invalid", "CAVRA_VAULT__AWS_STS_ENDPOINT must be")]
@@ -18,9 +18,9 @@ public sealed class LoginSettingsTests
         Should.Throw<VaultSettingException>(() => VaultOptions.Read(Parse(settings))).Message.ShouldContain(expected);
 
     [Theory]
-    [InlineData("SERVER:ROLE_ID=r SECRET_ID_FILE=of-the-worker", "CAVRA_VAULT__SERVER__SECRET_ID_FILE is missing")]
+    [InlineData("SERVER:ROLE_ID=r SECRET_ID_FILE=of-the-worker", "CAVRA_VAULT__SERVER__SECRET_ID_FILE is required")]
     [InlineData("SERVER:AUTH=ldap", "CAVRA_VAULT__SERVER__AUTH must be")]
-    [InlineData("SERVER:AUTH=token ADDRESS=", "CAVRA_VAULT__ADDRESS is missing")]
+    [InlineData("SERVER:AUTH=token ADDRESS=", "CAVRA_VAULT__ADDRESS is required")]
     public void InvalidServerSetting_IsNamed(string settings, string expected) =>
         Should.Throw<VaultSettingException>(() => VaultOptions.ReadServerLogin(Parse(settings))).Message.ShouldContain(expected);
 

@@ -21,7 +21,7 @@ internal static partial class SessionMachine
         var rollback = undo.IsEmpty ? null : new DirectiveView(
             DirectiveKind.Rollback, $"{(isStuck ? "retry the rollback: " : "")}roll back {StepWords.Of(undo)}, then mark the run as failed", undo);
         DirectiveView?[] all = isStuck ? [rollback, retry, resume] : session.Reason is null ? [resume, retry, rollback] : [retry, resume, rollback];
-        return [.. all.OfType<DirectiveView>(), new(DirectiveKind.Cancel, "undo nothing: end here", [])];
+        return [.. all.OfType<DirectiveView>(), new(DirectiveKind.Cancel, "end the run without rolling back", [])];
     }
 
     private static string Again(Session session, ImmutableArray<int> again)
