@@ -104,8 +104,8 @@ public sealed record DataDirectory(string Root)
     public IReadOnlyList<string> PrivatePaths =>
     [
         DevFile, PidsFile, LockFile, Samples, Logs, Keys, Credentials, Anchors, Demo, At("postgres"), At("workers"),
-        // Each further server of a local cluster has its own file, which contains the database password.
-        .. Directory.Exists(Root) ? Directory.GetFiles(Root, "dev-*.json").Order(StringComparer.Ordinal).ToArray() : [],
+        // Each further server of a local cluster has its own file, which contains the database password. A worker may lack access to the directory.
+        .. Directory.Exists(Root) ? Directory.GetFiles(Root, "dev-*.json", new EnumerationOptions { IgnoreInaccessible = true }) : [],
     ];
 
     /// <summary>Folder of one local worker's <c>worker.key</c>, <c>worker.crt</c> and <c>ca.crt</c>.</summary>
