@@ -259,7 +259,7 @@ public sealed partial class SourceTests(SourceFixture fixture) : IClassFixture<S
         state.GetProperty("hosts").GetInt32().ShouldBe(2);
         (await tenant.Viewer.Get("/api/v1/hosts?source=ops"))["items"].GetArrayLength().ShouldBe(2);
         var proposal = "/api/v1/policy/proposals/" + state.GetProperty("policy_proposal").GetString();
-        (await tenant.Admin.Get(proposal))["reason"].GetString()!.ShouldEndWith("of Ann: Change runbooks/disk.yaml, hosts/dev.ini, policy.yaml");
+        (await tenant.Admin.Get(proposal))["reason"].GetString()!.ShouldEndWith("by Ann: Change runbooks/disk.yaml, hosts/dev.ini, policy.yaml");
         (await tenant.As("adam", "admin").Post(proposal + "/accept", new { })).Status.ShouldBe(200);
         (await tenant.Admin.Get("/api/v1/policy"))["data"].GetString().ShouldBe(shipped + "\n# ours\n");
 

@@ -92,7 +92,7 @@ public sealed class PrivateClusterTests : IAsyncLifetime
     [Fact]
     public async Task LogThatCannotBeShortened_DoesNotEndTheWatchOverTheServer()
     {
-        var log = new AwaitedLine("cannot be shortened");
+        var log = new AwaitedLine("Cannot truncate");
         await using var cluster = await StartAsync(log: log);
         Directory.CreateDirectory(Path.Combine(cluster.Home, "postgres.log.1"));
         await using (var file = new FileStream(Path.Combine(cluster.Home, "postgres.log"), FileMode.Open, FileAccess.Write, FileShare.ReadWrite))

@@ -87,7 +87,7 @@ public sealed class SudoVariantTests(SandboxFixture sandbox, SudoVariantTests.Ma
         ImmutableArray<string> command = ["grep", "[a],b\\|x", file.Input.Path];
 
         var refused = (await RunAsync(host, command, null, change: step => AddFile(step, file))).End;
-        var line = refused.Detail.ShouldNotBeNull().Split("(visudo): ")[^1];
+        var line = refused.Detail.ShouldNotBeNull().Split("(visudo) on the host: ")[^1];
         await AllowAsync(host, line);
 
         line.ShouldNotContain("?");
