@@ -23,8 +23,8 @@ public sealed class StepOutputReaderTests
     }
 
     [Theory]
-    [InlineData("{}", "/items", null, "has no /items")]
-    [InlineData("[1]", "/1", null, "has no /1")]
+    [InlineData("{}", "/items", null, "has no value at /items")]
+    [InlineData("[1]", "/1", null, "has no value at /1")]
     [InlineData("not json", "/a", null, "not a JSON document")]
     [InlineData("pid=", null, @"pid=\d", "did not match")]
     [InlineData("a\0b", null, null, "NUL")]
