@@ -91,7 +91,8 @@ public sealed class VaultReadsControlTests(RealVault vault) : IClassFixture<Real
         await vault.ListAsync("legacy");
         // Vault returns a secret whose only field is "error" as an error message.
         (await vault.SendAsync(HttpMethod.Get, "legacy/db")).Status.ShouldBe(400);
-        await vault.ReadAsync(Secret + "?version=1");
+        // Version 0 is the latest. Vault keeps only ten versions, and every test of this class writes one.
+        await vault.ReadAsync(Secret + "?version=0");
         await vault.WriteAsync("ssh/sign/cavra", new { public_key = key, valid_principals = "root" });
         await vault.WriteAsync("ssh/issue/cavra", new { key_type = "ed25519", valid_principals = "root" });
         await WriteArchiveAsync();
