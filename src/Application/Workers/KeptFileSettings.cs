@@ -2,14 +2,14 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.Application.Workers;
 
-/// <summary>Bytes that the files may take which steps keep.</summary>
+/// <summary>Size limits for the artifacts that steps save.</summary>
 /// <param name="Limits">The limits.</param>
 /// <param name="Variables">The names of their settings, for error messages.</param>
 public sealed record KeptFileSettings(KeptFileLimits Limits, (string File, string Run, string All) Variables)
 {
-    /// <summary>Bytes that the next file may have, and the setting that says so.</summary>
-    /// <param name="ofRun">What the files of its run take.</param>
-    /// <param name="ofAll">What those of its tenant take.</param>
+    /// <summary>Returns the maximum size of the next artifact, and the setting that limits it.</summary>
+    /// <param name="ofRun">Bytes already used by the run's artifacts.</param>
+    /// <param name="ofAll">Bytes already used by the tenant's artifacts.</param>
     public (long Bytes, string Variable) Room(long ofRun, long ofAll)
     {
         var (bytes, setting) = new[]

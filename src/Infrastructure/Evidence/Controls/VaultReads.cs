@@ -10,7 +10,7 @@ namespace Cavra.Actors.Evidence.Controls;
 /// Checks that every secret read in Vault's audit log belongs to a run. A read belongs to a run only if the run's signed evidence has the request id
 /// that Vault generated. Any client can send any correlation id, so that id never explains a successful read.
 /// </summary>
-/// <param name="pathPrefixes">Only reads under these Vault paths count. Empty means all.</param>
+/// <param name="pathPrefixes">Limits the check to reads under these Vault paths. If empty, all paths are checked.</param>
 /// <param name="readLogs">Passes the log files to the control, after the archive has been verified.</param>
 public sealed class VaultReads(IReadOnlyList<string> pathPrefixes, Action<ILogConsumer> readLogs) : Control, ILogConsumer
 {

@@ -113,7 +113,7 @@ internal sealed partial class SessionFeeds : BackgroundService
         feed?.Receive(update.News);
     }
 
-    // Followed first, then asked where the session stands: between the two nothing can be missed.
+    // Subscribe before reading the run's position, so that no event is missed in between.
     private async Task Begin(SessionFeed feed)
     {
         try
