@@ -152,6 +152,8 @@ public sealed class VaultReads(IReadOnlyList<string> pathPrefixes, Action<ILogCo
 
     private void CheckCoverage()
     {
+        // If nothing could be read, the logs' coverage is unknown, and the reported problems already fail the control.
+        if (Log.Period is null && Log.Problems.Count > 0) return;
         foreach (var at in _auditDisabledAt) AddUnread($"an audit device was disabled at {at:yyyy-MM-dd HH:mm:ss} UTC, so reads may be missing.");
         var missing = _byRequestId.Where(r => IsInPeriod(r.Value.At) && !_loggedRequestIds.Contains(r.Key)).OrderBy(r => r.Value.At).ToList();
         foreach (var (id, request) in missing.Take(MaxListedProblems))

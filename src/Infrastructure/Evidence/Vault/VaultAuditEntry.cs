@@ -7,6 +7,7 @@ namespace Cavra.Actors.Evidence.Vault;
 internal sealed record VaultAuditEntry(string RequestId, DateTimeOffset At, bool IsResponse, string Operation, string Path)
 {
     private const int MaxTextLength = 300;
+    private const string OriginalLogHint = ". Pass the log as Vault wrote it, with no fields excluded";
     private static readonly string[] SystemPaths = ["sys/", "auth/", "identity/", "cubbyhole/"];
     private static readonly string[] SystemMountTypes =
         ["system", "token", "identity", "cubbyhole", "ns_system", "ns_token", "ns_identity", "ns_cubbyhole"];
@@ -30,14 +31,18 @@ internal sealed record VaultAuditEntry(string RequestId, DateTimeOffset At, bool
     internal bool HasFailed { get; private init; }
 
     /// <summary>Parses a line, after any prefix. Returns null if it is not an audit entry.</summary>
-    internal static VaultAuditEntry? Parse(string line)
+    /// <param name="problem">Why the line was rejected, if the result is null. It never quotes the line.</param>
+    internal static VaultAuditEntry? Parse(string line, out string problem)
     {
+        problem = "not a complete JSON entry of a Vault audit device";
         var start = line.IndexOf('{', StringComparison.Ordinal);
         if (start < 0) return null;
         try
         {
             using var document = JsonDocument.Parse(line.AsMemory(start), new JsonDocumentOptions { MaxDepth = 512 });
-            return Parse(document.RootElement);
+            if (FindProblem(document.RootElement) is not { } found) return Parse(document.RootElement);
+            problem = found;
+            return null;
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException or ArgumentException)
         {
@@ -45,14 +50,26 @@ internal sealed record VaultAuditEntry(string RequestId, DateTimeOffset At, bool
         }
     }
 
-    private static VaultAuditEntry? Parse(JsonElement root)
+    private static string? FindProblem(JsonElement root)
+    {
+        var request = Member(root, "request");
+        var (id, operation) = (Text(request, "id"), Text(request, "operation"));
+        if (Text(root, "type") is not ("request" or "response")) return "not a Vault audit entry: its type is not 'request' or 'response'";
+        if (operation.Length == 0) return "the entry has no request.operation" + OriginalLogHint;
+        // Vault gives help requests no id.
+        if (id.Length == 0 && operation != "help") return "the entry has no request.id, so it cannot be matched to a run" + OriginalLogHint;
+        if (id.Length > MaxTextLength) return $"the entry's request.id is longer than {MaxTextLength} characters";
+        return ParseTime(root) is null ? "the entry's time is missing or invalid" + OriginalLogHint : null;
+    }
+
+    private static DateTimeOffset? ParseTime(JsonElement root) =>
+        DateTimeOffset.TryParse(Text(root, "time"), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var at) ? at : null;
+
+    private static VaultAuditEntry Parse(JsonElement root)
     {
         var (request, response, auth) = (Member(root, "request"), Member(root, "response"), Member(root, "auth"));
         var (type, id, operation, path) = (Text(root, "type"), Text(request, "id"), Text(request, "operation"), Text(request, "path"));
-        if (type is not ("request" or "response") || id.Length > MaxTextLength || operation.Length == 0) return null;
-        // Vault gives help requests no id.
-        if (id.Length == 0 && operation != "help") return null;
-        if (!DateTimeOffset.TryParse(Text(root, "time"), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var at)) return null;
+        var at = ParseTime(root).GetValueOrDefault();
         var role = Text(Member(auth, "metadata"), "role_name") + Text(Member(auth, "metadata"), "role");
         var hasLease = Text(Member(response, "secret"), "lease_id").Length > 0;
         return new(id, at.ToUniversalTime(), type == "response", Truncate(operation), Truncate(path))

@@ -23,18 +23,38 @@ internal sealed class VaultAuditLog(Func<VaultAuditEntry, bool> includes, Action
 
     internal void Read(string file, IEnumerable<string?> lines)
     {
-        long number = 0, unreadable = 0;
+        long number = 0, unlisted = 0;
+        var listable = MaxProblemsPerFile;
         foreach (var line in lines)
         {
             number++;
-            if (line is not null && string.IsNullOrWhiteSpace(line)) continue;
-            if (line is not null && VaultAuditEntry.Parse(line) is { } entry) Add(entry);
+            if (ReadLine(line) is not { } problem) continue;
+            if (listable == 0)
+            {
+                unlisted++;
+                continue;
+            }
+
+            var jqFilter = line.AsSpan().Trim() switch { "{" => ".", "[" => "'.[]'", _ => null };
+            if (jqFilter is not null)
+                problem = $"the JSON is pretty-printed, but each entry must be on one line. Convert it with jq -c {jqFilter} FILE";
+            // The remaining lines of pretty-printed JSON fail for the same reason, so they are only counted.
+            listable = jqFilter is null ? listable - 1 : 0;
             // The line is not quoted: a device with log_raw writes secrets.
-            else if (++unreadable <= MaxProblemsPerFile)
-                Report($"{file}:{number}: {(line is null ? "the line is too long" : "not a complete JSON entry of a Vault audit device")}.");
+            Report($"{file}:{number}: {problem}.");
         }
 
-        if (unreadable > MaxProblemsPerFile) Report($"{file}: {unreadable - MaxProblemsPerFile} more lines could not be read.");
+        if (unlisted > 0) Report($"{file}: {unlisted} more lines could not be read.");
+    }
+
+    /// <summary>Adds the line's entry. Returns the reason if the line cannot be read.</summary>
+    private string? ReadLine(string? line)
+    {
+        if (line is null) return "the line is too long";
+        if (string.IsNullOrWhiteSpace(line)) return null;
+        if (VaultAuditEntry.Parse(line, out var problem) is not { } entry) return problem;
+        Add(entry);
+        return null;
     }
 
     private void Add(VaultAuditEntry entry)

@@ -1,0 +1,61 @@
+using Cavra.Actors.Evidence.Controls;
+
+namespace Cavra.Actors.Evidence.Tests.Controls;
+
+/// <summary>What the control reports about logs that it cannot use. The archive's period ends on 2026-03-01 at 03:00.</summary>
+public sealed class VaultReadsTests : IDisposable
+{
+    private const string Entry = """
+        {"time":"2026-03-01T02:30:00Z","type":"request","request":{"id":"r-1","operation":"read","path":"secret/data/db"}}
+        """;
+
+    private readonly Given _given = new();
+
+    public void Dispose() => _given.Dispose();
+
+    [Theory]
+    [InlineData("\"id\":\"r-1\",", "", "the entry has no request.id")]
+    [InlineData("\"operation\":\"read\",", "", "the entry has no request.operation")]
+    [InlineData("2026-03-01T02:30:00Z", "yesterday", "the entry's time is missing or invalid")]
+    [InlineData("\"type\":\"request\",", "", "not a Vault audit entry")]
+    [InlineData("}}", "", "not a complete JSON entry")]
+    public async Task RejectedEntry_ReportsOnlyItsCause(string original, string replacement, string problem)
+    {
+        var control = await CheckAsync(Entry.Replace(original, replacement, StringComparison.Ordinal));
+
+        control.Unread.ShouldHaveSingleItem().ShouldStartWith("audit.log:1: " + problem);
+    }
+
+    [Theory]
+    [InlineData(Entry, "jq -c . FILE")]
+    [InlineData("[" + Entry + "]", "jq -c '.[]' FILE")]
+    public async Task PrettyPrintedJson_IsReportedOnce_WithTheCommandThatConvertsIt(string json, string command)
+    {
+        using var document = JsonDocument.Parse(json);
+        using var stream = new MemoryStream();
+        await using (var writer = new Utf8JsonWriter(stream, new() { Indented = true })) document.WriteTo(writer);
+        var lines = Encoding.UTF8.GetString(stream.ToArray()).Split('\n');
+
+        var control = await CheckAsync([.. lines, Entry]);
+
+        control.Unread.ShouldBe([
+            $"audit.log:1: the JSON is pretty-printed, but each entry must be on one line. Convert it with {command}.",
+            $"audit.log: {lines.Length - 1} more lines could not be read.",
+        ]);
+        control.Answers.ShouldHaveSingleItem().Place.ShouldBe("secret/data/db");
+    }
+
+    [Fact]
+    public async Task EmptyLogOrLogOfAnotherPeriod_HasNoEntryFromTheArchivesPeriod()
+    {
+        foreach (var line in new[] { "", Entry.Replace("2026", "2036", StringComparison.Ordinal) })
+            (await CheckAsync(line)).Unread.ShouldBe(["the logs have no audit entry from the archive's period."]);
+    }
+
+    private async Task<VaultReads> CheckAsync(params string[] lines)
+    {
+        var control = new VaultReads([], logs => logs.ReadFile("audit.log", lines));
+        control.End(_given.Verify(await _given.Archive(7)));
+        return control;
+    }
+}
