@@ -3,6 +3,7 @@ using Cavra.Actors.Grains.Assurance.Audits;
 using Cavra.Actors.Grains.Assurance.Drills;
 using Cavra.Actors.Grains.Assurance.Workers;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Postgres;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -38,15 +39,16 @@ internal sealed class AssuranceHost : StoredSilo
     /// <summary>Waits until there are so many rows of a kind, and the reminders that led to them are set for their next time.</summary>
     public async Task<ImmutableArray<JsonNode>> Rows(string kind, int count)
     {
-        using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (true)
+        ImmutableArray<JsonNode> rows = [];
+        var poller = new Poller(TimeSpan.FromSeconds(30), TimeSpan.Zero) { DescribeState = () => $"Found {rows.Length}." };
+        await poller.UntilAsync(async () =>
         {
             // The clock goes on while we wait, as clocks do: a poll that began before a leap sets its next one a minute after it.
             Time.Advance(TimeSpan.FromSeconds(1));
-            var rows = await Rows(kind);
-            if (rows.Length >= count && await Reminders.ReadDue(Time.GetUtcNow(), 1) is []) return rows;
-            if (bound.IsCancellationRequested) throw new TimeoutException($"{rows.Length} rows of {kind}, not {count}");
-        }
+            rows = await Rows(kind);
+            return rows.Length >= count && await Reminders.ReadDue(Time.GetUtcNow(), 1) is [];
+        }, $"{count} rows of {kind}");
+        return rows;
     }
 
     protected override void AddServices(IServiceCollection services) => services

@@ -38,5 +38,5 @@ internal sealed class ChangeReader
     public static void Publish(IServiceProvider server, TenantId tenant, string id) =>
         server.GetRequiredService<SiloStorage>().Changes.Add(tenant, new(ChangeTypes.Run, id, DateTimeOffset.UtcNow));
 
-    public Task WaitForAsync(params string[] ids) => WholeCluster.WaitUntilAsync(() => Task.FromResult(!ids.Except(_received).Any()));
+    public Task WaitForAsync(params string[] ids) => WholeCluster.Poller.UntilAsync(() => !ids.Except(_received).Any());
 }

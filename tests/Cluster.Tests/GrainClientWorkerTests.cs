@@ -98,7 +98,7 @@ public sealed class GrainClientWorkerTests(GatewayCluster gateway) : IClassFixtu
         IAgentWorker GetWorker(string name) => connection.Grains.GetGrain<IAgentWorker>(name);
 
         // Another silo learns the worker's id in the background if it is too busy to answer the first announcement.
-        await WholeCluster.WaitUntilAsync(async () =>
+        await WholeCluster.Poller.UntilAsync(async () =>
         {
             var errors = await Task.WhenAll(names.Select(async name => await Record.ExceptionAsync(() => GetWorker(name).View())));
             return errors.All(error => error is UnauthorizedAccessException);
@@ -183,7 +183,7 @@ public sealed class GrainClientWorkerTests(GatewayCluster gateway) : IClassFixtu
     private static async Task<IAgentLink> ReconnectAsync(GrainAgentServer server)
     {
         IAgentLink? link = null;
-        await WholeCluster.WaitUntilAsync(async () => await Record.ExceptionAsync(async () =>
+        await WholeCluster.Poller.UntilAsync(async () => await Record.ExceptionAsync(async () =>
         {
             await server.Register(Registration, default);
             link = await server.Connect(default);

@@ -26,7 +26,7 @@ public sealed class ReminderTests
         var held = (await cluster.Storage.Workers.OpenAssignments(id)).ShouldHaveSingleItem();
         var lastHeartbeat = _clock.GetUtcNow();
         await worker.Heartbeat(new() { CurrentLoad = 1, Sessions = [new(held.SessionId, held.AssignmentId)] });
-        await WholeCluster.WaitUntilAsync(() => HasReminderAsync(cluster, worker));
+        await WholeCluster.Poller.UntilAsync(() => HasReminderAsync(cluster, worker));
 
         await cluster.DeactivateAsync(worker);
         await AdvanceUntilAsync(() => Task.FromResult(_reminders.Received.Contains(worker.GetGrainId())));
@@ -60,7 +60,7 @@ public sealed class ReminderTests
         expired.Reason.ShouldBe("sla");
         expired.ResolvedAt!.Value.ShouldBeGreaterThanOrEqualTo(request.ExpiresAt);
         _reminders.Received.ShouldContain(task.GetGrainId());
-        await WholeCluster.WaitUntilAsync(async () => !await HasReminderAsync(cluster, task));
+        await WholeCluster.Poller.UntilAsync(async () => !await HasReminderAsync(cluster, task));
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed class ReminderTests
         ConfigureSilo = services => services.AddSingleton<IIncomingGrainCallFilter>(_reminders),
     });
 
-    private Task AdvanceUntilAsync(Func<Task<bool>> condition) => WholeCluster.WaitUntilAsync(async () =>
+    private Task AdvanceUntilAsync(Func<Task<bool>> condition) => WholeCluster.Poller.UntilAsync(async () =>
     {
         if (await condition()) return true;
         _clock.Advance(Step);

@@ -71,7 +71,7 @@ public sealed class StreamTests(SharedCluster shared) : IClassFixture<SharedClus
         await (await stream.GetAllSubscriptionHandles()).ShouldHaveSingleItem().UnsubscribeAsync();
 
         reader.Subscription.Resubscribe();
-        await WholeCluster.WaitUntilAsync(async () => (await stream.GetAllSubscriptionHandles()).Count == 1);
+        await WholeCluster.Poller.UntilAsync(async () => (await stream.GetAllSubscriptionHandles()).Count == 1);
         ChangeReader.Publish(_cluster.Servers.Silos[0], reader.Tenant, "after");
 
         await reader.WaitForAsync("after");
@@ -129,7 +129,7 @@ public sealed class StreamTests(SharedCluster shared) : IClassFixture<SharedClus
 
             var marker = new SessionId(1000 + index);
             await silo.GetRequiredService<IEventPublisher>().PublishRunUpdateAsync(WholeCluster.Inbox, new(marker, new(1, [])));
-            await WholeCluster.WaitUntilAsync(() => Task.FromResult(_cluster.Updates.Any(update => update.Session == marker)));
+            await WholeCluster.Poller.UntilAsync(() => _cluster.Updates.Any(update => update.Session == marker));
         }
     }
 

@@ -1,5 +1,6 @@
 using Cavra.Actors.Journal;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing;
 using static Cavra.Actors.Grains.Sessions.SessionGiven;
 
 namespace Cavra.Actors.Cluster;
@@ -46,20 +47,14 @@ public class TwoClustersTests
     /// <summary>As every client does it: who meets a session that the other cluster has just written asks again.</summary>
     private static async Task<SessionReply> Vote(WholeCluster at, string who)
     {
-        while (true)
+        var vote = new DecideStep
         {
-            var reply = await at.Session(1)
-                .Execute(
-                    new DecideStep
-                    {
-                        Actor = Operator with { Subject = who, Roles = ["approver"] },
-                        StepNumber = 2,
-                        Approved = true,
-                        Idempotency = new("vote-" + who, "body", "approve"),
-                    }
-                );
-            if (reply.Refusal?.Code != "unavailable")
-                return reply;
-        }
+            Actor = Operator with { Subject = who, Roles = ["approver"] },
+            StepNumber = 2,
+            Approved = true,
+            Idempotency = new("vote-" + who, "body", "approve"),
+        };
+        var poller = new Poller(WholeCluster.Patience, TimeSpan.Zero);
+        return await poller.ReadUntilAsync(() => at.Session(1).Execute(vote), reply => reply.Refusal?.Code != "unavailable");
     }
 }

@@ -7,6 +7,7 @@ using Cavra.Actors.Sessions;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Storage;
 using Cavra.Actors.Streams;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Postgres;
 using Cavra.Actors.Workers;
 using Microsoft.Extensions.DependencyInjection;
@@ -19,7 +20,7 @@ internal sealed class WholeCluster : IAsyncDisposable
 {
     public const string Inbox = "test";
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+    public static readonly Poller Poller = new(Patience, TimeSpan.FromMilliseconds(50));
 
     private readonly DirectoryInfo _data;
     private readonly bool _ownsDatabase;
@@ -48,17 +49,6 @@ internal sealed class WholeCluster : IAsyncDisposable
     public Task<WholeCluster> StartStrangerAsync() =>
         StartAsync(Database, _data, ownsDatabase: false, new() { Settings = { ["WORKERS:FAILOVER_GRACE"] = "1h" } });
 
-    public static async Task WaitUntilAsync(Func<Task<bool>> condition)
-    {
-        using var timeout = new CancellationTokenSource(Patience);
-        using var poll = new PeriodicTimer(PollInterval);
-        while (!await condition())
-        {
-            if (timeout.IsCancellationRequested) throw new TimeoutException($"The condition was not met within {Patience}.");
-            await poll.WaitForNextTickAsync();
-        }
-    }
-
     public IExecutionSession Session(long number) => Grains.GetGrain<IExecutionSession>(number);
 
     public IApprovalTask Approval(string id) => Grains.GetGrain<IApprovalTask>(id);
@@ -83,7 +73,7 @@ internal sealed class WholeCluster : IAsyncDisposable
         var expected = (await EventsAsync(number)).Select(e => e.EventId).Where(id => id > afterEventId).ToList();
         expected.ShouldNotBeEmpty();
         var streamed = Updates.Where(update => update.Session.Value == number).SelectMany(update => update.News.Events).Select(e => e.EventId);
-        await WaitUntilAsync(() => Task.FromResult(!expected.Except(streamed).Any()));
+        await Poller.UntilAsync(() => !expected.Except(streamed).Any());
     }
 
     /// <summary>Waits until a run's n-th approval is stored. It activates no grain.</summary>
@@ -156,7 +146,7 @@ internal sealed class WholeCluster : IAsyncDisposable
     {
         try
         {
-            await WaitUntilAsync(condition);
+            await Poller.UntilAsync(condition, $"the expected state of run {number}");
         }
         catch (TimeoutException e)
         {
@@ -178,19 +168,18 @@ internal sealed class WholeCluster : IAsyncDisposable
     // As a host does: what a silo held when it died is asked again until another has it.
     private static async Task WaitedOut(Func<Task> call)
     {
-        using var patience = new CancellationTokenSource(Patience);
-        using var again = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
-        while (true)
+        var poller = new Poller(Patience, TimeSpan.FromMilliseconds(100));
+        await poller.ReadUntilAsync(async () =>
         {
             try
             {
                 await call();
-                return;
+                return null;
             }
             catch (Exception e) when (e is OrleansException or TimeoutException)
             {
-                await again.WaitForNextTickAsync(patience.Token);
+                return e;
             }
-        }
+        }, (Exception? error) => error is null, "a grain call to succeed");
     }
 }

@@ -198,30 +198,28 @@ internal sealed class SessionClient(Func<string, HttpClient> client, RunningInst
     )
     {
         key ??= Guid.NewGuid().ToString("N");
-        using var bound = new CancellationTokenSource(Bound);
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
-        while (true)
+        var text = "";
+        var poller = new Poller(Bound, TimeSpan.FromMilliseconds(100));
+        await poller.UntilAsync(async cancellationToken =>
         {
             try
             {
-                using var answer = await Once(http, method, path, body, key, null, bound.Token);
-                var text = await answer.Content.ReadAsStringAsync(bound.Token);
+                using var answer = await Once(http, method, path, body, key, null, cancellationToken);
+                text = await answer.Content.ReadAsStringAsync(cancellationToken);
                 var busy = answer.StatusCode is HttpStatusCode.ServiceUnavailable or HttpStatusCode.TooManyRequests
                     || (answer.StatusCode == HttpStatusCode.Conflict && text.Contains("idempotency_in_progress", StringComparison.Ordinal));
-                if (!busy)
-                {
-                    var log = answer.StatusCode == HttpStatusCode.InternalServerError ? installation?.LogTail("api") : null;
-                    if (answer.StatusCode != tolerate) answer.StatusCode.ShouldBe(expected, $"{method} {path}: {text}\n{log}");
-                    return JsonNode.Parse(text)!;
-                }
+                if (busy) return false;
+                var log = answer.StatusCode == HttpStatusCode.InternalServerError ? installation?.LogTail("api") : null;
+                if (answer.StatusCode != tolerate) answer.StatusCode.ShouldBe(expected, $"{method} {path}: {text}\n{log}");
+                return true;
             }
             catch (HttpRequestException)
             {
                 // Down; up again soon.
+                return false;
             }
-
-            await tick.WaitForNextTickAsync(bound.Token);
-        }
+        }, $"the server to accept {method} {path}");
+        return JsonNode.Parse(text)!;
     }
 
     private static async Task<HttpResponseMessage> Once(

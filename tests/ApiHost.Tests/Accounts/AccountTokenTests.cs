@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Domain.Accounts;
+using Cavra.Actors.Testing;
 using static Cavra.Actors.ApiHost.Tests.Accounts.ServiceAccounts;
 
 namespace Cavra.Actors.ApiHost.Tests.Accounts;
@@ -122,14 +123,13 @@ public sealed class AccountTokenTests(ApiFixture fixture)
     {
         var tenant = fixture.NewTenant();
         var account = await tenant.Account("ci");
-        using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+        var poller = new Poller(TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(100));
 
         await account.Get("/api/v1/me");
 
         // Written behind, within seconds.
-        while ((await tenant.Viewer.Get($"{Root}/ci"))["tokens"][0].GetProperty("last_used_at").ValueKind == System.Text.Json.JsonValueKind.Null)
-            await tick.WaitForNextTickAsync(bound.Token);
+        await poller.UntilAsync(async () =>
+            (await tenant.Viewer.Get($"{Root}/ci"))["tokens"][0].GetProperty("last_used_at").ValueKind != JsonValueKind.Null);
     }
 
     [Fact]

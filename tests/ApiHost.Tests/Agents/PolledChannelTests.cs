@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.ApiHost.Tests.Agents;
 
@@ -59,10 +60,8 @@ public sealed class PolledChannelTests(ApiFixture fixture)
         var tenant = fixture.NewTenant();
         await using var socket = await tenant.Worker("both-1");
         // The WebSocket handshake completes before the worker's grain knows the channel, which would then be the later one.
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        while ((await tenant.Viewer.Get("/api/v1/workers/both-1"))["transport"].ValueKind == JsonValueKind.Null)
-            await poll.WaitForNextTickAsync(timeout.Token);
+        var poller = new Poller(TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(20));
+        await poller.UntilAsync(async () => (await tenant.Viewer.Get("/api/v1/workers/both-1"))["transport"].ValueKind != JsonValueKind.Null);
         var opened = await socket.Http.PostRaw("/api/v1/agent/both-1/frames", "[]");
         opened.Status.ShouldBe(200, opened.Text);
         (await socket.Closed()).Reason.ShouldBe("replaced by a later channel");

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.ApiHost.Tests.Agents;
 
@@ -37,8 +38,8 @@ public sealed class WorkerSpecificationTests(ApiFixture fixture)
         await tenant.Viewer.UntilEvent(session, "session.assignment_failed");
 
         // A scrape within the same moment gets the answer of the one before.
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
-        for (var tries = 0; tries < 100 && await Violations() == before; tries++) await tick.WaitForNextTickAsync();
+        var poller = new Poller(TimeSpan.FromSeconds(10), TimeSpan.FromMilliseconds(100));
+        await poller.UntilAsync(async () => await Violations() != before);
         (await Violations()).ShouldBe(before + 1);
     }
 

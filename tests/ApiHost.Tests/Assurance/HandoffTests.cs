@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.ApiHost.Tests.Assurance;
 
@@ -167,25 +168,20 @@ public sealed class HandoffTests(ApiFixture fixture)
 
     private static async Task<JsonElement> Evidence(Tenant tenant, string id)
     {
-        var bound = DateTime.UtcNow + TimeSpan.FromSeconds(60);
-        while (DateTime.UtcNow < bound)
+        var poller = new Poller(TimeSpan.FromSeconds(60), TimeSpan.Zero);
+        return await poller.ReadUntilAsync(async () =>
         {
             var rows = await tenant.Operator.Get(AssuranceHost.Drills + "?metadata_kind=go-backend-rollback-drill-worker-handoff-readiness");
-            if (rows["items"].EnumerateArray().FirstOrDefault(r => r.GetProperty("handoff_id").GetString() == id) is { ValueKind: JsonValueKind.Object } row)
-                return row;
-        }
-
-        throw new TimeoutException($"{id} left no evidence");
+            return rows["items"].EnumerateArray().FirstOrDefault(r => r.GetProperty("handoff_id").GetString() == id);
+        }, row => row.ValueKind == JsonValueKind.Object, $"the evidence of {id}");
     }
 
     private static async Task<JsonElement> Ran(Tenant tenant, string id)
     {
-        var bound = DateTime.UtcNow + TimeSpan.FromSeconds(60);
-        while (true)
-        {
-            var check = (await tenant.Operator.Get($"{Path}/{id}"))["checks"][0];
-            if (check.GetProperty("last_run_at").ValueKind != JsonValueKind.Null) return check;
-            if (DateTime.UtcNow > bound) throw new TimeoutException($"no check of {id} has run: {check}");
-        }
+        var poller = new Poller(TimeSpan.FromSeconds(60), TimeSpan.Zero);
+        return await poller.ReadUntilAsync(
+            async () => (await tenant.Operator.Get($"{Path}/{id}"))["checks"][0],
+            check => check.GetProperty("last_run_at").ValueKind != JsonValueKind.Null,
+            $"a check of {id} to run");
     }
 }

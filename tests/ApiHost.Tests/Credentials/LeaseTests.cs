@@ -2,6 +2,7 @@ using System.Net.Http.Headers;
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.ApiHost.Tests.Credentials;
@@ -209,10 +210,12 @@ public class LeaseTests(ApiFixture fixture)
     private async Task Look(Given given, string state)
     {
         var keeper = fixture.Host.Api.Services.GetRequiredService<LeaseKeeper>();
-        using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
-        do await keeper.Look(bound.Token);
-        while ((await given.Leases())["items"][0].GetProperty("state").GetString() != state && await tick.WaitForNextTickAsync(bound.Token));
+        var poller = new Poller(TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(100));
+        await poller.UntilAsync(async cancellationToken =>
+        {
+            await keeper.Look(cancellationToken);
+            return (await given.Leases())["items"][0].GetProperty("state").GetString() == state;
+        }, $"the lease to be {state}");
     }
 
     /// <summary>A session whose first step was sent to its worker.</summary>

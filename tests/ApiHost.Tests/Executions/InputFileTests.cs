@@ -1,5 +1,6 @@
 using System.Net.Http.Headers;
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.ApiHost.Tests.Executions;
 
@@ -78,14 +79,10 @@ public sealed class InputFileTests(ApiFixture fixture)
     /// <summary>The first approval in the inbox; it comes a moment after its session has begun to wait.</summary>
     private static async Task<JsonElement> Asked(Tenant tenant)
     {
-        using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (true)
-        {
-            var items = (await tenant.Approver.Get("/api/v1/approvals"))["items"];
-            if (items.GetArrayLength() > 0) return items[0];
-            await tick.WaitForNextTickAsync(bound.Token);
-        }
+        var poller = new Poller(TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(50));
+        var inbox = await poller.ReadUntilAsync(
+            () => tenant.Approver.Get("/api/v1/approvals"), page => page["items"].GetArrayLength() > 0, "an approval in the inbox");
+        return inbox["items"][0];
     }
 
     private static async Task<ApiAnswer> Send(Tenant tenant, string name, byte[] bytes)

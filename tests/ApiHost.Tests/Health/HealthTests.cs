@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Testing;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -55,11 +56,9 @@ public sealed class HealthTests(ApiFixture fixture)
         var anybody = host.Client(null);
         (await anybody.Get("/readyz"))["checks"].GetProperty("policy").GetString().ShouldBe("ok");
         await File.WriteAllTextAsync(file, good + "rulez: 1\n");
-        ApiAnswer ready;
-        using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        var poller = new Poller(TimeSpan.FromSeconds(30), TimeSpan.Zero);
         // The file is looked at once a second.
-        do ready = await anybody.Get("/readyz");
-        while (ready["checks"].GetProperty("policy").GetString() == "ok" && !bound.IsCancellationRequested);
+        var ready = await poller.ReadUntilAsync(() => anybody.Get("/readyz"), answer => answer["checks"].GetProperty("policy").GetString() != "ok");
         ready.Status.ShouldBe(200);
         ready["checks"].GetProperty("policy").GetString().ShouldNotBeNull().ShouldContain("the latest policy is invalid");
         (await anybody.Get("/metrics")).Text.ShouldContain("\npolicy_data_stale 1");
@@ -117,19 +116,23 @@ public sealed class HealthTests(ApiFixture fixture)
 
     private static async Task<ApiAnswer> FirstAnswer(ApiClient client, Task starting)
     {
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        while (!starting.IsCompleted)
+        ApiAnswer? answer = null;
+        var poller = new Poller(TestHost.Patience, TimeSpan.FromMilliseconds(20));
+        await poller.UntilAsync(async () =>
         {
+            if (starting.IsCompleted) return true;
             try
             {
-                return await client.Get("/readyz");
+                answer = await client.Get("/readyz");
+                return true;
             }
             catch (HttpRequestException)
             {
                 // The port is not open yet.
-                await tick.WaitForNextTickAsync();
+                return false;
             }
-        }
+        }, "the first response from /readyz");
+        if (answer is not null) return answer;
 
         await starting;
         throw new InvalidOperationException("the host started without waiting for its samples");

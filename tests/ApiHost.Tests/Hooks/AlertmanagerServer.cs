@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Documents;
 
 namespace Cavra.Actors.ApiHost.Tests.Hooks;
@@ -13,6 +14,7 @@ namespace Cavra.Actors.ApiHost.Tests.Hooks;
 internal sealed class AlertmanagerServer : IAsyncDisposable
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(60);
+    public static readonly Poller Poller = new(Bound, TimeSpan.FromMilliseconds(50));
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-alertmanager-").FullName;
     private readonly Process _process;
     private readonly HttpClient _client;
@@ -40,7 +42,7 @@ internal sealed class AlertmanagerServer : IAsyncDisposable
     public static async Task<AlertmanagerServer> Start(Uri hook, string secret)
     {
         var server = new AlertmanagerServer(hook, secret);
-        await Until(server.IsReady);
+        await Poller.UntilAsync(server.IsReady);
         return server;
     }
 
@@ -50,14 +52,6 @@ internal sealed class AlertmanagerServer : IAsyncDisposable
         var alert = new { labels = new { alertname = name }, annotations = new { summary = name + " fired" }, startsAt, endsAt };
         using var answer = await _client.PostAsJsonAsync(new Uri("/api/v2/alerts", UriKind.Relative), new[] { alert });
         answer.StatusCode.ShouldBe(HttpStatusCode.OK, await answer.Content.ReadAsStringAsync());
-    }
-
-    /// <summary>Asks again and again until something is so.</summary>
-    public static async Task Until(Func<Task<bool>> isSo)
-    {
-        using var bound = new CancellationTokenSource(Bound);
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (!await isSo()) await tick.WaitForNextTickAsync(bound.Token);
     }
 
     public async ValueTask DisposeAsync()

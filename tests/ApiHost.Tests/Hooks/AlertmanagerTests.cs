@@ -17,11 +17,11 @@ public sealed class AlertmanagerTests(ApiFixture fixture)
 
         await alertmanager.Tell("DiskFull", start);
 
-        await AlertmanagerServer.Until(async () => (await Outcomes(hook)).Contains("started"));
+        await AlertmanagerServer.Poller.UntilAsync(async () => (await Outcomes(hook)).Contains("started"));
         var run = (await tenant.Viewer.Get("/api/v1/executions?ticket_id=INC-DiskFull"))["items"][0];
         run.GetProperty("origin").GetProperty("reason").GetString().ShouldBe("DiskFull fired");
         await alertmanager.Tell("DiskFull", start, DateTimeOffset.UtcNow);
-        await AlertmanagerServer.Until(async () => (await Outcomes(hook)).Contains("cancelled"));
+        await AlertmanagerServer.Poller.UntilAsync(async () => (await Outcomes(hook)).Contains("cancelled"));
     }
 
     private static async Task<List<string?>> Outcomes(HookSource hook) =>

@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Hooks;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Postgres;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -103,12 +104,11 @@ public sealed class WaitingAlertTests(ApiFixture fixture)
 
         await using var later = await TestHost.Start([], _ => database.OwnerConnectionString);
         var viewer = later.Client(later.Api.Dev.Tokens["approver"]);
-        using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while ((await viewer.Get("/api/v1/executions"))["items"].GetArrayLength() < 2) await tick.WaitForNextTickAsync(bound.Token);
+        var poller = new Poller(TimeSpan.FromSeconds(60), TimeSpan.FromMilliseconds(50));
+        await poller.UntilAsync(async () => (await viewer.Get("/api/v1/executions"))["items"].GetArrayLength() >= 2);
 
         // It is struck off the list once its run is there.
-        while ((await viewer.Get("/api/v1/hooks/alertmanager"))["waiting"].GetInt32() > 0) await tick.WaitForNextTickAsync(bound.Token);
+        await poller.UntilAsync(async () => (await viewer.Get("/api/v1/hooks/alertmanager"))["waiting"].GetInt32() == 0);
         (await viewer.Get("/api/v1/executions"))["items"].GetArrayLength().ShouldBe(2);
     }
 

@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Keys;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Hosting;
@@ -12,6 +13,7 @@ namespace Cavra.Actors.ApiHost.Tests.Hosting;
 public sealed class ClusterWorkerTests
 {
     private static readonly TimeSpan Bound = TimeSpan.FromMinutes(2);
+    private static readonly Poller Poller = new(Bound, TimeSpan.FromMilliseconds(50));
 
     [Fact]
     public async Task WorkerHost_RunsSessionsLikeAnyWorker_HasNoApi_AndNobodyElseTakesItsName()
@@ -20,7 +22,7 @@ public sealed class ClusterWorkerTests
         var tenant = new Tenant(host, "demo");
         await using var worker = await Start(host, "engine-a");
         var own = new ApiClient(new HttpClient { BaseAddress = new Uri(worker.Dev.Api) });
-        await Until(async () => (await own.Get("/readyz")).Status == 200);
+        await Poller.UntilAsync(async () => (await own.Get("/readyz")).Status == 200);
         (await tenant.Viewer.Get("/api/v1/workers/engine-a")).Json.GetProperty("transport").GetString().ShouldBe("grain");
 
         // Stored at the other host, and opened here.
@@ -75,12 +77,5 @@ public sealed class ClusterWorkerTests
         foreach (var (key, value) in more ?? []) values[key] = value;
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(values).Build();
         return RunningApi.Start(ApiSettings.Read(configuration, folder), configuration);
-    }
-
-    private static async Task Until(Func<Task<bool>> condition)
-    {
-        using var bound = new CancellationTokenSource(Bound);
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (!await condition()) await tick.WaitForNextTickAsync(bound.Token);
     }
 }

@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Operations;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Documents;
 using Npgsql;
 
@@ -40,15 +41,14 @@ public sealed class MixedClusterTests
         (await Start(host, "INC-501")).TryGetProperty("facts", out _).ShouldBeFalse("that release does not know them");
 
         await old.DisposeAsync();
-        using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(150));
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
+        var poller = new Poller(TimeSpan.FromSeconds(150), TimeSpan.FromMilliseconds(500));
         // The workers in the stored data are silent; this does not wait for their time.
         await database.ExecuteAsync("UPDATE agent_workers SET state = 'offline' WHERE worker_id <> 'w-old'");
-        while (!Older(await admin.Get("/api/v1/cluster")).SequenceEqual(["worker w-old"])) await tick.WaitForNextTickAsync(bound.Token);
+        await poller.UntilAsync(async () => Older(await admin.Get("/api/v1/cluster")).SequenceEqual(["worker w-old"]));
         (await Store(admin)).ShouldBeProblem(409, "cluster_upgrading");
 
         (await admin.Post("/api/v1/workers/w-old/unregister", new { reason = "replaced" })).Status.ShouldBeLessThan(300);
-        while ((await Store(admin)).Status != 201) await tick.WaitForNextTickAsync(bound.Token);
+        await poller.UntilAsync(async () => (await Store(admin)).Status == 201);
         (await Start(host, "INC-502")).GetProperty("facts").GetProperty("requester").GetString().ShouldBe("person");
 
         await using var back = new NpgsqlConnection(former);

@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Storage;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Postgres;
 
 namespace Cavra.Actors.ApiHost.Tests.Hosting;
@@ -61,12 +62,11 @@ public sealed class OwnDatabaseTests
         // Its probes have two seconds each, which a busy machine may need.
         async Task Until(int status, string text)
         {
-            using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-            using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
-            while (
-                await tenant.Viewer.Get("/readyz") is var ready && (ready.Status != status || !ready.Text.Contains(text, StringComparison.Ordinal))
-            )
-                await tick.WaitForNextTickAsync(bound.Token);
+            var poller = new Poller(TimeSpan.FromSeconds(60), TimeSpan.FromMilliseconds(100));
+            await poller.ReadUntilAsync(
+                () => tenant.Viewer.Get("/readyz"),
+                ready => ready.Status == status && ready.Text.Contains(text, StringComparison.Ordinal),
+                $"/readyz to return {status} with '{text}'");
         }
 
         async Task Change(string setting)

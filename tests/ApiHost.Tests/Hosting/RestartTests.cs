@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.ApiHost.Tests.Hosting;
 
@@ -10,10 +11,8 @@ public sealed class RestartTests
     public async Task B04_StartedHost_ListensBeforeItWakesWhatLived()
     {
         await using var host = await TestHost.Start();
-        using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        string log;
-        while (!(log = await ReadLog(host)).Contains("Recovery: reactivated", StringComparison.Ordinal)) await tick.WaitForNextTickAsync(bound.Token);
+        var poller = new Poller(TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(50));
+        var log = await poller.ReadUntilAsync(() => ReadLog(host), text => text.Contains("Recovery: reactivated", StringComparison.Ordinal));
         log.IndexOf("The API is listening on", StringComparison.Ordinal)
             .ShouldBeInRange(0, log.IndexOf("Recovery: reactivated", StringComparison.Ordinal));
     }

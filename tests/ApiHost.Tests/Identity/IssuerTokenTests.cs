@@ -122,17 +122,14 @@ public sealed class IssuerTokenTests : IAsyncLifetime
     // Lines are written behind the answer's back.
     private static async Task<string> ReadLog(TestHost host)
     {
-        using var bound = new CancellationTokenSource(TestHost.Patience);
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        while (true)
+        var poller = new Poller(TestHost.Patience, TimeSpan.FromMilliseconds(20));
+        return await poller.ReadUntilAsync(async () =>
         {
             await using var file = new FileStream(Path.Combine(host.Data.Logs, "api.log"), FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
             using var reader = new StreamReader(file);
-            var written = (await reader.ReadToEndAsync(bound.Token)).Split('\n')[..^1];
-            var refusals = written.Where(l => l.Contains("Token rejected", StringComparison.Ordinal)).ToList();
-            if (refusals.Count > 0) return string.Join('\n', refusals);
-            await tick.WaitForNextTickAsync(bound.Token);
-        }
+            var written = (await reader.ReadToEndAsync()).Split('\n')[..^1];
+            return string.Join('\n', written.Where(l => l.Contains("Token rejected", StringComparison.Ordinal)));
+        }, refusals => refusals.Length > 0, "'Token rejected' in api.log");
     }
 
     private async Task<TokenVerdict> Read(string claims, string settings)

@@ -69,10 +69,8 @@ public sealed class AgentSignInTests : IAsyncLifetime
         var direct = host.Client(token!);
         (await direct.Post($"/api/v1/executions/{run}/approve", new { step_number = 1, approved = true })).ShouldBeProblem(403, "person_required");
         // The host records a refusal after it has sent the response.
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
-        while ((await person.Get("/api/v1/account-requests?outcome=refused"))["items"].GetArrayLength() < 2)
-            await poll.WaitForNextTickAsync(timeout.Token);
+        var poller = new Poller(TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(100));
+        await poller.UntilAsync(async () => (await person.Get("/api/v1/account-requests?outcome=refused"))["items"].GetArrayLength() >= 2);
         var own = (await person.Get("/api/v1/account-requests"))["items"][0];
         string.Join(' ', new[] { "account", "person", "action", "outcome" }.Select(m => own.GetProperty(m).GetString()))
             .ShouldBe($"{Client} otto agent.request person_required");

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Tests.Accounts;
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Documents;
 using ModelContextProtocol.Client;
 using ModelContextProtocol.Protocol;
@@ -70,8 +71,8 @@ public sealed class IncidentTests(ApiFixture fixture)
 
     private static async Task Approve(Tenant tenant)
     {
-        long run;
-        while ((run = await Waiting(tenant)) == 0) await tenant.Approver.Get("/api/v1/approvals");
+        var poller = new Poller(TestHost.Patience, TimeSpan.Zero);
+        var run = await poller.ReadUntilAsync(() => Waiting(tenant), id => id != 0, "a run that waits for approval");
         await tenant.Viewer.UntilEvent(run, "approval.notified");
         var asked = (await tenant.Approver.Get("/api/v1/approvals"))["items"].EnumerateArray().ShouldHaveSingleItem("one decision covers the plan");
         asked.GetProperty("origin").GetProperty("reason").GetString().ShouldBe("old logs fill /data; checkout cannot write");

@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Receivers;
 
 namespace Cavra.Actors.ApiHost.Tests.Notifications;
@@ -27,14 +28,13 @@ public sealed class GreylistTests
         var tenant = new Tenant(host, "demo");
         var run = await tenant.Start(await tenant.GatedRunbook());
         (await tenant.Operator.Post($"/api/v1/executions/{run}/cancel", new { reason = "r" })).Status.ShouldBe(200);
-        using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        var poller = new Poller(TimeSpan.FromSeconds(60), TimeSpan.FromMilliseconds(50));
 
-        while ((await Notification(tenant)).Status is not 450) await tick.WaitForNextTickAsync(bound.Token);
+        await poller.UntilAsync(async () => (await Notification(tenant)).Status is 450);
         (await Notification(tenant)).ShouldBe(("pending", 450, "will retry for new@ops.example (450 4.2.0 greylisted)"));
         // The next attempt is a minute away.
         await host.Execute("UPDATE outbox SET next_attempt_at = now()");
-        while ((await Notification(tenant)).State != "delivered") await tick.WaitForNextTickAsync(bound.Token);
+        await poller.UntilAsync(async () => (await Notification(tenant)).State == "delivered");
 
         server.Messages.ShouldBe(["ops@ops.example", "new@ops.example"]);
     }

@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Notifications.Sending;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Receivers;
 
 namespace Cavra.Actors.ApiHost.Tests.Notifications;
@@ -183,15 +184,12 @@ public sealed class NotificationTests(NotificationHost host) : IClassFixture<Not
 
     private static async Task<JsonElement> Until(Tenant tenant, string state, string connector)
     {
-        using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (await tick.WaitForNextTickAsync(bound.Token))
+        var poller = new Poller(TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(50));
+        var found = await poller.ReadUntilAsync(() => tenant.Admin.Get($"{Path}?state={state}&connector={connector}"), page =>
         {
-            var page = await tenant.Admin.Get($"{Path}?state={state}&connector={connector}");
             page.Status.ShouldBe(200, page.Text);
-            if (page["items"].GetArrayLength() > 0) return page["items"][0];
-        }
-
-        throw new TimeoutException();
+            return page["items"].GetArrayLength() > 0;
+        }, $"a {state} notification of {connector}");
+        return found["items"][0];
     }
 }

@@ -6,6 +6,7 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Telemetry.Metrics;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Documents;
 
 namespace Cavra.Actors.ApiHost.Tests.Observability;
@@ -169,21 +170,22 @@ public sealed class MetricsTests(ApiFixture fixture)
 
     private static async Task<JsonNode> Until(HttpClient http, string path, Func<JsonNode, bool> good)
     {
-        using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
-        while (true)
+        JsonNode? answer = null;
+        var poller = new Poller(TimeSpan.FromSeconds(60), TimeSpan.FromMilliseconds(200));
+        await poller.UntilAsync(async cancellationToken =>
         {
             try
             {
-                if (await http.GetFromJsonAsync<JsonNode>(path, bound.Token) is { } answer && good(answer)) return answer;
+                answer = await http.GetFromJsonAsync<JsonNode>(path, cancellationToken);
+                return answer is not null && good(answer);
             }
             catch (HttpRequestException)
             {
                 // It starts.
+                return false;
             }
-
-            await tick.WaitForNextTickAsync(bound.Token);
-        }
+        }, $"the expected response from {path}");
+        return answer!;
     }
 
     private static int FreePort()

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.ApiHost.Tests.Operations;
 
@@ -26,7 +27,7 @@ public sealed class BackoutTests(ApiFixture fixture)
             var answer = await tenant.Admin.Post(Backout, new { reason = "faulty release" });
             answer.Status.ShouldBe(200, answer.Text);
             answer["cancelled"].GetInt32().ShouldBeGreaterThanOrEqualTo(held.Count);
-            while (started.Count < 8 * (round + 1)) await tenant.Viewer.Get(Flag[..Flag.LastIndexOf('/')]);
+            await new Poller(TestHost.Patience, TimeSpan.FromMilliseconds(5)).UntilAsync(() => started.Count >= 8 * (round + 1));
             await stop.CancelAsync();
             await load;
 

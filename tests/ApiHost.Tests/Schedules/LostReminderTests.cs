@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Postgres;
 
 namespace Cavra.Actors.ApiHost.Tests.Schedules;
@@ -24,9 +25,8 @@ public sealed class LostReminderTests
         // An hour later by the host's clock.
         await using var later = await TestHost.Start(new() { ["CLOCK_OFFSET"] = "+3601s" }, _ => database.OwnerConnectionString);
         var viewer = later.Client(later.Api.Dev.Tokens["approver"]);
-        using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while ((await viewer.Get(Nightly))["last_run"].ValueKind == JsonValueKind.Null) await tick.WaitForNextTickAsync(bound.Token);
+        var poller = new Poller(TimeSpan.FromSeconds(60), TimeSpan.FromMilliseconds(50));
+        await poller.UntilAsync(async () => (await viewer.Get(Nightly))["last_run"].ValueKind != JsonValueKind.Null);
 
         (await viewer.Get(Nightly))["last_run"].GetProperty("outcome").GetString().ShouldBe("started");
         (await database.ReadAsync("SELECT grainid FROM orleans.orleansreminderstable")).ShouldContain("schedule/demo/nightly");

@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.ApiHost.Tests.Schedules;
 
@@ -218,14 +219,10 @@ public class ScheduleRouteTests(ApiFixture fixture)
     // The answer of a run's route is no event, so it is asked for until the run is there.
     private static async Task<JsonElement> FirstRun(Tenant tenant)
     {
-        using var bound = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
-        while (true)
-        {
-            var runs = (await tenant.Viewer.Get($"{Path}/soon/runs"))["items"];
-            if (runs.GetArrayLength() > 0) return runs[0];
-            await tick.WaitForNextTickAsync(bound.Token);
-        }
+        var poller = new Poller(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(200));
+        var runs = await poller.ReadUntilAsync(
+            () => tenant.Viewer.Get($"{Path}/soon/runs"), page => page["items"].GetArrayLength() > 0, "the schedule's first run");
+        return runs["items"][0];
     }
 
     private static Dictionary<string, object?> Body(Dictionary<string, object?> fields) =>

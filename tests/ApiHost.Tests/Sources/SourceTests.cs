@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Git;
 
 namespace Cavra.Actors.ApiHost.Tests.Sources;
@@ -8,6 +9,7 @@ namespace Cavra.Actors.ApiHost.Tests.Sources;
 public sealed partial class SourceTests(SourceFixture fixture) : IClassFixture<SourceFixture>, IAsyncLifetime
 {
     private const string Path = "/api/v1/sources/ops";
+    private static readonly Poller Poller = new(TestHost.Patience, TimeSpan.FromMilliseconds(100));
     private static int _tenants;
     private readonly GitServer _git = fixture.Git;
     private readonly TestHost _host = fixture.Host;
@@ -76,7 +78,7 @@ public sealed partial class SourceTests(SourceFixture fixture) : IClassFixture<S
         var told = await _host.Client(null).Post(source["push_path"].GetString()!, new { after = commit });
 
         told.Status.ShouldBe(202, told.Text);
-        await Until(async () => (await tenant.Viewer.Get("/api/v1/runbooks/rb-disk"))["version"].GetInt32() == 2);
+        await Poller.UntilAsync(async () => (await tenant.Viewer.Get("/api/v1/runbooks/rb-disk"))["version"].GetInt32() == 2);
         (await _host.Client(null).Post("/pushes/none", new { })).Status.ShouldBe(404);
         var preview = await tenant.Operator.Post(
             "/api/v1/executions/preview", new { ticket_id = "INC-1", runbook_id = "rb-disk", environment_profile = "dev-flex" });
@@ -108,7 +110,7 @@ public sealed partial class SourceTests(SourceFixture fixture) : IClassFixture<S
         string[] Copies() => Directory.GetDirectories(System.IO.Path.Combine(_host.Data.Root, "sources"));
         var copies = Copies().Length;
         (await tenant.Admin.Delete(Path)).Status.ShouldBe(200);
-        await Until(() => Task.FromResult(Copies().Length < copies));
+        await Poller.UntilAsync(() => Copies().Length < copies);
         (await tenant.Admin.Put("/api/v1/runbooks/rb-disk", Runbook("rb-disk", "mine"), "application/yaml"))["version"].GetInt32().ShouldBe(3);
     }
 
@@ -130,7 +132,7 @@ public sealed partial class SourceTests(SourceFixture fixture) : IClassFixture<S
         KeyAgents.Inherit();
         var known = await Add(tenant, new { url = _git.SshUrl, path = "runbooks", credential = "git-key", host_keys = new[] { _git.HostKey } });
         known["state"].GetProperty("problem").ToString().ShouldBe("");
-        await Until(() => Task.FromResult(KeyAgents.Left().Count == 0));
+        await Poller.UntilAsync(() => KeyAgents.Left().Count == 0);
         var other = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl";
         var foreign = await Add(tenant, new { url = _git.SshUrl, path = "runbooks", credential = "git-key", host_keys = new[] { other } });
         foreign["state"].GetProperty("problem").GetProperty("detail").GetString()!.ShouldContain("does not match any of the host keys");
@@ -328,13 +330,6 @@ public sealed partial class SourceTests(SourceFixture fixture) : IClassFixture<S
 
     private static async Task<string?[]> Ids(Tenant tenant) =>
         [.. (await tenant.Viewer.Get("/api/v1/runbooks"))["items"].EnumerateArray().Select(r => r.GetProperty("runbook_id").GetString())];
-
-    private static async Task Until(Func<Task<bool>> holds)
-    {
-        using var bound = new CancellationTokenSource(TestHost.Patience);
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
-        while (!await holds()) await tick.WaitForNextTickAsync(bound.Token);
-    }
 }
 
 /// <summary>A host that may reach a git server.</summary>

@@ -87,14 +87,14 @@ public class ApprovalTaskGrainTests
         await host.Approval(Id).Open(Ask(host));
         host.Time.Advance(TimeSpan.FromMinutes(2));
         await host.Approval(Id).View();
-        await GrainsHost.Until(() => host.Reminders.Count > 0);
+        await GrainsHost.Poller.UntilAsync(() => host.Reminders.Count > 0);
         await host.RestartAsync();
 
         host.Time.Advance(TimeSpan.FromMinutes(10));
 
         (await host.Sessions.Next()).ShouldBe("7 nudge");
         (await host.Approval(Id).View())!.State.ShouldBe(ApprovalState.Expired);
-        await GrainsHost.Until(() => host.Reminders.Count == 0);
+        await GrainsHost.Poller.UntilAsync(() => host.Reminders.Count == 0);
     }
 
     [Fact]

@@ -23,11 +23,11 @@ public class BreakGlassGrainTests
         (await host.BreakGlass.ActiveFor("INC-1")).ShouldBe(Id);
         host.Time.Advance(TimeSpan.FromHours(2));
         (await host.BreakGlass.ActiveFor("INC-1")).ShouldBeNull("the clock decides, not the reminder");
-        await GrainsHost.Until(() => host.Stores.Audit.Any(a => a.Action == "break_glass.expire"));
+        await GrainsHost.Poller.UntilAsync(() => host.Stores.Audit.Any(a => a.Action == "break_glass.expire"));
         // Answered when the grain is through with its reminder, and so has set the next one.
         (await host.BreakGlass.Review(Audrey, "bg-none", "x", null)).Refusal!.Code.ShouldBe("not_found");
         host.Time.Advance(TimeSpan.FromHours(22));
-        await GrainsHost.Until(() => host.Stores.Audit.Any(a => a.Action == "break_glass.review_due"));
+        await GrainsHost.Poller.UntilAsync(() => host.Stores.Audit.Any(a => a.Action == "break_glass.review_due"));
         (await host.BreakGlass.Ask(Adam, "bg-2", "INC-2", "r", 1, null)).Refusal!.Code.ShouldBe("review_open");
         (await host.BreakGlass.Review(Audrey, Id, "fine", null)).Refusal.ShouldBeNull();
         (await host.BreakGlass.Ask(Adam, "bg-2", "INC-2", "r", 1, null)).Refusal.ShouldBeNull();

@@ -56,7 +56,8 @@ internal static class DispatchGiven
         await host.Worker(id).OpenChannel("c-" + id, host.Host.CreateObjectReference<IAgentChannel>(channel), TransportChannel.Websocket);
 
         // The directory hears of it by a one-way message.
-        await GrainsHost.Until(async () => (await host.Directory.Watch("nobody")).Any(w => w.WorkerId.Value == id && w.Transport is not null));
+        await GrainsHost.Poller.UntilAsync(async () =>
+            (await host.Directory.Watch("nobody")).Any(w => w.WorkerId.Value == id && w.Transport is not null));
         return channel;
     }
 }

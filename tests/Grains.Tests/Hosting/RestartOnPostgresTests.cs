@@ -47,7 +47,7 @@ public sealed class RestartOnPostgresTests : IAsyncLifetime
         await _host.Worker("worker-a").Register(WorkerGiven.Registration());
         _host.Time.Advance(TimeSpan.FromSeconds(45));
         (await _host.Worker("worker-a").View())!.State.ShouldBe(WorkerState.Offline);
-        await GrainsHost.Until(async () => (await _storage.Stores.Workers.Load(new WorkerId("worker-a")))!.LastBadAt is not null);
+        await GrainsHost.Poller.UntilAsync(async () => (await _storage.Stores.Workers.Load(new WorkerId("worker-a")))!.LastBadAt is not null);
 
         await _host.RestartAsync();
 

@@ -89,9 +89,8 @@ public sealed class MailServerTests
     private async Task Pass(int second)
     {
         var due = _time.Start.AddSeconds(second);
-        using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
-        while (_time.NextDue != due) await tick.WaitForNextTickAsync(bound.Token);
+        var poller = new Poller(TimeSpan.FromSeconds(60), TimeSpan.FromMilliseconds(10));
+        await poller.UntilAsync(() => _time.NextDue == due, $"a timer that is due at second {second}");
         _time.Advance(due - _time.GetUtcNow());
     }
 

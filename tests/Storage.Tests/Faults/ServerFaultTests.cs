@@ -3,6 +3,7 @@ using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Storage.LocalServer;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Facts;
 using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
@@ -193,8 +194,7 @@ public sealed class ServerFaultTests : IAsyncLifetime
 
     private static async Task UntilAsync(int target, Func<int> count)
     {
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        using var bound = new CancellationTokenSource(Bound);
-        while (count() < target) await tick.WaitForNextTickAsync(bound.Token);
+        var poller = new Poller(Bound, TimeSpan.FromMilliseconds(20));
+        await poller.UntilAsync(() => count() >= target, $"{target} appends");
     }
 }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Postgres;
 using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
@@ -85,11 +86,10 @@ public sealed class SharedDatabaseTests : IAsyncLifetime
 
         await using var storage = await OpenAsync(_database.OwnerConnectionString, new StorageOptions { Cluster = "" });
 
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        var poller = new Poller(TimeSpan.FromSeconds(60), TimeSpan.FromMilliseconds(50));
         await using var isMade = new NpgsqlCommand(
             "SELECT count(*) FROM pg_index WHERE indexrelid = to_regclass('execution_sessions_requester_by_time') AND indisvalid", connection);
-        while (await isMade.ExecuteScalarAsync(limit.Token) is not 1L) await tick.WaitForNextTickAsync(limit.Token);
+        await poller.UntilAsync(async token => await isMade.ExecuteScalarAsync(token) is 1L, "the index to be rebuilt");
     }
 
     private static Task<PostgresStorage> OpenAsync(string connectionString, StorageOptions? options = null)

@@ -18,13 +18,13 @@ internal sealed class EventWatcher(RunningCluster cluster, long session, int hos
     /// <summary>Completes with the session's end.</summary>
     public async Task Watch()
     {
-        using var bound = new CancellationTokenSource(Bound);
-        using var again = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
-        while (!await AtOneHost(bound.Token))
+        var poller = new Poller(Bound, TimeSpan.FromMilliseconds(100));
+        await poller.UntilAsync(async cancellationToken =>
         {
+            if (await AtOneHost(cancellationToken)) return true;
             Moves++;
-            await again.WaitForNextTickAsync(bound.Token);
-        }
+            return false;
+        }, "the event stream to report the end of the run");
     }
 
     // True when the host said that the session has ended.

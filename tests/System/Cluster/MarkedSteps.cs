@@ -37,9 +37,8 @@ internal sealed class MarkedSteps
     /// <summary>Completes when so many steps of all sessions have begun.</summary>
     public async Task Begun(int steps)
     {
-        using var bound = new CancellationTokenSource(TimeSpan.FromMinutes(4));
-        using var look = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (Directory.GetFiles(_folder).Length < steps) await look.WaitForNextTickAsync(bound.Token);
+        var poller = new Poller(TimeSpan.FromMinutes(4), TimeSpan.FromMilliseconds(50));
+        await poller.UntilAsync(() => Directory.GetFiles(_folder).Length >= steps, $"{steps} steps to start");
     }
 
     /// <summary>So many sessions ran, each step of theirs once, and what is stored of all sessions is right.</summary>

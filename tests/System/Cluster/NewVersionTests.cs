@@ -90,9 +90,8 @@ public sealed class NewVersionTests : IDisposable
         await using var command = database.CreateCommand(
             "SELECT count(*) FROM orleans.orleansreminderstable WHERE grainid LIKE 'schedule/%/upgraded-%'"
         );
-        using var bound = new CancellationTokenSource(Bound);
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
-        while (await command.ExecuteScalarAsync(bound.Token) is not Schedules) await tick.WaitForNextTickAsync(bound.Token);
+        var poller = new Poller(Bound, TimeSpan.FromMilliseconds(200));
+        await poller.UntilAsync(async token => await command.ExecuteScalarAsync(token) is Schedules, $"{Schedules} schedule reminders");
     }
 
     public void Dispose() => Directory.Delete(_programs, recursive: true);

@@ -148,20 +148,17 @@ public sealed class SiloProgramTests : IDisposable
 
     private async Task<Uri> WaitUntilReadyAsync(Process silo, string devFilePattern)
     {
-        using var timeout = new CancellationTokenSource(Timeout);
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        Uri? api = null;
         using var http = new HttpClient();
-        while (!silo.HasExited)
+        var poller = new Poller(Timeout, TimeSpan.FromMilliseconds(50));
+        await poller.UntilAsync(async cancellationToken =>
         {
-            if (Directory.GetFiles(_data.Root, devFilePattern).Select(DevFile.Read).FirstOrDefault() is { } dev)
-            {
-                using var response = await http.GetAsync(dev.Api + "/readyz", timeout.Token);
-                if (response.IsSuccessStatusCode) return new Uri(dev.Api);
-            }
-
-            await tick.WaitForNextTickAsync(timeout.Token);
-        }
-
-        throw new InvalidOperationException("The silo exited: " + await silo.StandardError.ReadToEndAsync(timeout.Token));
+            if (silo.HasExited) throw new InvalidOperationException("The silo exited: " + await silo.StandardError.ReadToEndAsync(cancellationToken));
+            if (Directory.GetFiles(_data.Root, devFilePattern).Select(DevFile.Read).FirstOrDefault() is not { } dev) return false;
+            api = new Uri(dev.Api);
+            using var response = await http.GetAsync(dev.Api + "/readyz", cancellationToken);
+            return response.IsSuccessStatusCode;
+        }, "the silo to be ready");
+        return api!;
     }
 }

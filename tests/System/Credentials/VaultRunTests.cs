@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Cavra.Actors.SystemTests.Sessions;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.Testing.Vault;
 
@@ -10,6 +11,8 @@ namespace Cavra.Actors.SystemTests.Credentials;
 [Collection(CredentialInstallation.Name)]
 public sealed class VaultRunTests(CredentialInstallation given)
 {
+    private static readonly Poller Poller = new(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(250));
+
     [RealVaultFact]
     public async Task FailedRevocation_IsShownByWatchShowLeasesAndEvidence_UntilTheServerRevokesIt()
     {
@@ -17,20 +20,20 @@ public sealed class VaultRunTests(CredentialInstallation given)
         await RunCliAsync("credential", "put", "cred-stuck", "--scope", "dev", "--vault-database", "database/stuck");
         var run = await RunStepAsync("rb-stuck", "credentials: [cred-stuck]");
         var bundle = Path.Combine(given.Vault.Folder, "stuck.zip");
-        await WaitUntilAsync(async () => (await RunCliAsync("run", "show", run)).Contains("blocker", StringComparison.Ordinal));
+        await Poller.UntilAsync(async () => (await RunCliAsync("run", "show", run)).Contains("blocker", StringComparison.Ordinal));
         await File.WriteAllBytesAsync(bundle, await given.DownloadAsync($"/api/v1/executions/{run}/evidence"));
 
         string[][] commands = [["run", "watch", run], ["run", "show", run], ["credential", "leases", "--gaps"], ["evidence", "verify", bundle]];
         foreach (var command in commands)
             (await RunCliAsync(command)).ShouldMatch("(?s)cred-stuck.*\"blocker\"", string.Join(' ', command));
-        await WaitUntilAsync(async () =>
+        await Poller.UntilAsync(async () =>
             Encoding.UTF8.GetString(await given.DownloadAsync("/metrics")).Contains("\ncredential_lease_gaps 1", StringComparison.Ordinal));
 
         // The server's own attempts report their reason too.
         await given.Vault.CreateDatabaseRoleAsync(given.Target, "stuck", revocation: "DROP TABLE obstacle; DROP ROLE \"{{name}}\"");
-        await WaitUntilAsync(async () => (await RunCliAsync("run", "show", run)).Contains("obstacle", StringComparison.Ordinal));
+        await Poller.UntilAsync(async () => (await RunCliAsync("run", "show", run)).Contains("obstacle", StringComparison.Ordinal));
         await given.Target.ExecuteAsync("CREATE TABLE obstacle ()");
-        await WaitUntilAsync(async () => !(await RunCliAsync("run", "show", run)).Contains("warning", StringComparison.Ordinal));
+        await Poller.UntilAsync(async () => !(await RunCliAsync("run", "show", run)).Contains("warning", StringComparison.Ordinal));
         (await RunCliAsync("credential", "leases", "--run", run)).ShouldMatch("cred-stuck.*revoked");
     }
 
@@ -82,13 +85,6 @@ public sealed class VaultRunTests(CredentialInstallation given)
         var entry = given.Vault.ReadAuditResponses().Single(entry => (string?)entry["request"]!["id"] == requestId);
         RealVault.GetCorrelationId(entry)!.ShouldMatch($"^cavra run={run} step=1 attempt=1 worker=[^ ]+ host=trusting$");
         (await AuditAsync(0, "--path", "ssh/")).ShouldContain(item => item["session_id"]!.ToString() == run);
-    }
-
-    private static async Task WaitUntilAsync(Func<Task<bool>> condition)
-    {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(250));
-        while (!await condition()) await tick.WaitForNextTickAsync(deadline.Token);
     }
 
     private async Task AddTrustingHostAsync(SshHost host)

@@ -49,7 +49,7 @@ public sealed class BackoutTests(FaultInstallation installation)
             (view["state"]!.GetValue<string>(), view["reason"]!.GetValue<string>()).ShouldBe(("cancelled", "backout"));
         }
 
-        await FaultInstallation.Until(() => FaultInstallation.ProcessesWith(word).Count == 0);
+        await FaultInstallation.Poller.UntilAsync(() => FaultInstallation.ProcessesWith(word).Count == 0);
         await installation.WorkerIs("local-1", w => w["state"]!.GetValue<string>() == "draining" && w["current_load"]?.GetValue<int>() is null or 0);
         var inside = await client.Start($"INSIDE-{run}", "rb-after", "dev-flex");
         (await client.FollowToEnd(inside))[^1]["event"]!.GetValue<string>().ShouldBe("session.completed");

@@ -16,6 +16,7 @@ public sealed class FaultInstallation : IAsyncLifetime
 {
     internal static readonly TimeSpan OfflineAfter = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(90);
+    internal static readonly Poller Poller = new(Bound, TimeSpan.FromMilliseconds(50));
     private static int number;
 
     internal RunningInstallation Processes { get; private set; } = null!;
@@ -77,7 +78,7 @@ public sealed class FaultInstallation : IAsyncLifetime
     }
 
     internal Task WorkerIs(string id, Func<JsonNode, bool> so) =>
-        Until(async () => await Client.Worker(id) is { } worker && worker["state"] is not null && so(worker));
+        Poller.UntilAsync(async () => await Client.Worker(id) is { } worker && worker["state"] is not null && so(worker));
 
     /// <summary>A word that no other process has on its command line.</summary>
     internal static string Word() =>
@@ -113,13 +114,4 @@ public sealed class FaultInstallation : IAsyncLifetime
         foreach (var value in values) command.Parameters.Add(new() { Value = value });
         return (long)(await command.ExecuteScalarAsync())!;
     }
-
-    internal static async Task Until(Func<Task<bool>> so)
-    {
-        using var bound = new CancellationTokenSource(Bound);
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (!await so()) await tick.WaitForNextTickAsync(bound.Token);
-    }
-
-    internal static Task Until(Func<bool> so) => Until(() => Task.FromResult(so()));
 }

@@ -62,7 +62,7 @@ public sealed class FullDiskTests(UsualInstallation usual)
     {
         using var http = installation.Client();
         var last = "";
-        await FaultInstallation.Until(async () =>
+        await FaultInstallation.Poller.UntilAsync(async () =>
         {
             using var answer = await http.GetAsync(new Uri("/readyz", UriKind.Relative));
             last = $"{answer.StatusCode} {await answer.Content.ReadAsStringAsync()}";

@@ -62,7 +62,7 @@ public sealed class KilledDatabaseTests(UsualInstallation usual)
         await Execute("ALTER SYSTEM SET synchronous_standby_names = 'nobody'", "SELECT pg_reload_conf()");
         var first = _client.Try(HttpMethod.Post, "/api/v1/executions", creation, key);
         // Other writes, such as the history of capacity each minute, wait too and read the same table.
-        await FaultInstallation.Until(async () =>
+        await FaultInstallation.Poller.UntilAsync(async () =>
             await Scalar("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query LIKE '%INSERT INTO execution_sessions%'") > 0
         );
         RunningInstallation.Signal(_installation.Api, "KILL");
@@ -87,7 +87,7 @@ public sealed class KilledDatabaseTests(UsualInstallation usual)
     {
         var before = _installation.Postmaster;
         RunningInstallation.Signal(before, "KILL");
-        await FaultInstallation.Until(() => _installation.Postmaster is > 0 and var now && now != before);
+        await FaultInstallation.Poller.UntilAsync(() => _installation.Postmaster is > 0 and var now && now != before);
     }
 
     // The postmaster ends all others too and recovers.
@@ -108,7 +108,7 @@ public sealed class KilledDatabaseTests(UsualInstallation usual)
         }
 
         RunningInstallation.Signal(victim, "KILL");
-        await FaultInstallation.Until(() => !File.Exists($"/proc/{victim}"));
+        await FaultInstallation.Poller.UntilAsync(() => !File.Exists($"/proc/{victim}"));
     }
 
     private async Task<long> Scalar(string statement)

@@ -40,7 +40,7 @@ public sealed class LostWorkerTests(FaultInstallation installation)
         await Client.FollowTo(tree, "execution.step.started");
         await Client.FollowTo(ends, "execution.step.started");
         await Client.FollowTo(next, "approval.requested");
-        await FaultInstallation.Until(() => FaultInstallation.ProcessesWith(word).Count >= 3);
+        await FaultInstallation.Poller.UntilAsync(() => FaultInstallation.ProcessesWith(word).Count >= 3);
 
         RunningInstallation.Signal(installation.Processes.Workers["local-1"], "STOP");
         await Client.Approve(next, 2);
@@ -51,14 +51,14 @@ public sealed class LostWorkerTests(FaultInstallation installation)
         FaultInstallation.ProcessesWith(word).ShouldNotBeEmpty("nobody could stop it");
         RunningInstallation.Signal(installation.Processes.Workers["local-1"], "CONT");
 
-        await FaultInstallation.Until(async () =>
+        await FaultInstallation.Poller.UntilAsync(async () =>
             await installation.Audited(
                 "action = 'agent.result' AND outcome = 'stale_assignment' AND actor = 'worker:local-1' AND object = $1",
                 $"session:{ends}"
             ) > 0
         );
         await installation.WorkerIs("local-1", w => w["state"]!.GetValue<string>() == "idle" && w["transport"] is not null);
-        await FaultInstallation.Until(() => FaultInstallation.ProcessesWith(word).Count == 0);
+        await FaultInstallation.Poller.UntilAsync(() => FaultInstallation.ProcessesWith(word).Count == 0);
         foreach (var session in (long[])[tree, ends, next]) await Client.Cancel(session);
         File.Exists($"{installation.Marks}/{run}-next").ShouldBeFalse("a command that its session had given up was started");
         (await Client.FollowToEnd(ends)).Count(e => e["event"]!.GetValue<string>() == "execution.step.completed").ShouldBe(0);
@@ -95,7 +95,7 @@ public sealed class LostWorkerTests(FaultInstallation installation)
         gate.Lose();
         await Client.FollowToPause(session);
         await File.WriteAllTextAsync($"{installation.Marks}/{run}-go", "");
-        await FaultInstallation.Until(() => File.Exists($"{installation.Marks}/{run}-one"));
+        await FaultInstallation.Poller.UntilAsync(() => File.Exists($"{installation.Marks}/{run}-one"));
         gate.Return();
         await installation.WorkerIs("local-2", w => w["state"]!.GetValue<string>() == "idle" && w["transport"] is not null);
         await Client.Follow(session, e => e["event"]!.GetValue<string>() == "worker.recovered" && e["payload"]!["outcome"] is not null);
@@ -137,7 +137,7 @@ public sealed class LostWorkerTests(FaultInstallation installation)
         (await Offline()).ShouldBeGreaterThan(restarted + FaultInstallation.OfflineAfter);
         RunningInstallation.Signal(installation.Processes.Workers["local-1"], "CONT");
         await installation.WorkerIs("local-1", w => w["state"]!.GetValue<string>() == "idle" && w["transport"] is not null);
-        await FaultInstallation.Until(() => FaultInstallation.ProcessesWith(word).Count == 0);
+        await FaultInstallation.Poller.UntilAsync(() => FaultInstallation.ProcessesWith(word).Count == 0);
         await Client.Cancel(session);
         await HistoryChecker.ShouldHold(installation.Database);
 

@@ -8,6 +8,8 @@ namespace Cavra.Actors.SystemTests.Faults;
 /// <summary>A host that is killed while workers run steps of a great many sessions. <c>CAVRA_TEST_SESSIONS=10000</c> measures more of them.</summary>
 public sealed class RestartTests(ITestOutputHelper output)
 {
+    // Longer than elsewhere: ten thousand of anything take their time on two cores.
+    private static readonly Poller Poller = new(TimeSpan.FromMinutes(10), TimeSpan.FromMilliseconds(50));
     private static readonly int Sessions = int.Parse(
         Environment.GetEnvironmentVariable("CAVRA_TEST_SESSIONS") ?? "300", CultureInfo.InvariantCulture);
 
@@ -37,21 +39,21 @@ public sealed class RestartTests(ITestOutputHelper output)
         {
             var most = new ParallelOptions { MaxDegreeOfParallelism = 32 };
             await Parallel.ForAsync(0, Sessions, most, async (n, _) => await client.Start($"MANY-{n}", "rb-long", "dev-flex"));
-            await Until(() => holders.Sum(h => h.Running) == Sessions);
-            await Until(async () => await Count(installation, "execution.step.started") == Sessions);
+            await Poller.UntilAsync(() => holders.Sum(h => h.Running) == Sessions);
+            await Poller.UntilAsync(async () => await Count(installation, "execution.step.started") == Sessions);
 
             RunningInstallation.Signal(installation.Api, "KILL");
             await installation.Api.WaitForExitAsync();
             var clock = Stopwatch.StartNew();
             var starting = installation.StartApi();
             var port = new Uri(installation.Dev.Agent).Port;
-            await Until(() => IsOpen(port));
+            await Poller.UntilAsync(() => IsOpen(port));
             output.WriteLine($"agent port open after {clock.Elapsed.TotalSeconds:0.0} s with {Sessions} live sessions");
             await starting;
             output.WriteLine($"ready after {clock.Elapsed.TotalSeconds:0.0} s");
 
             // The sweep has looked at each of them when it says so; a worker's silence would have been noticed by then.
-            await Until(() => Log(installation).Contains($"Recovery: reactivated {Sessions} active runs", StringComparison.Ordinal));
+            await Poller.UntilAsync(() => Log(installation).Contains($"Recovery: reactivated {Sessions} active runs", StringComparison.Ordinal));
             output.WriteLine($"all woken after {clock.Elapsed.TotalSeconds:0.0} s");
             (await Count(installation, "worker.lost")).ShouldBe(0);
             (await Count(installation, "execution.step.failed")).ShouldBe(0);
@@ -61,16 +63,6 @@ public sealed class RestartTests(ITestOutputHelper output)
             foreach (var holder in holders) await holder.DisposeAsync();
         }
     }
-
-    // Longer than elsewhere: ten thousand of anything take their time on two cores.
-    private static async Task Until(Func<Task<bool>> so)
-    {
-        using var bound = new CancellationTokenSource(TimeSpan.FromMinutes(10));
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (!await so()) await tick.WaitForNextTickAsync(bound.Token);
-    }
-
-    private static Task Until(Func<bool> so) => Until(() => Task.FromResult(so()));
 
     private static bool IsOpen(int port)
     {

@@ -2,6 +2,7 @@ using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing;
 using Npgsql;
 
 namespace Cavra.Actors.SystemTests.History;
@@ -42,23 +43,28 @@ internal sealed partial class HistoryChecker
     /// <summary>Fails with all that does not hold; what effects have to tidy up after an end has ten seconds.</summary>
     public static async Task<IReadOnlyList<StoredSession>> ShouldHold(string connectionString)
     {
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
-        for (var patience = 50; ; patience--)
+        // Attempts are counted because one read of a large history can take longer than ten seconds.
+        var retriesLeft = 50;
+        IReadOnlyList<StoredSession> sessions = [];
+        var poller = new Poller(TimeSpan.FromMinutes(10), TimeSpan.FromMilliseconds(200));
+        await poller.UntilAsync(async () =>
         {
+            var canRetry = retriesLeft-- > 0;
             try
             {
-                var sessions = await HistoryReader.ReadAsync(connectionString);
+                sessions = await HistoryReader.ReadAsync(connectionString);
                 var found = Check(sessions);
-                if (found.Count == 0) return sessions;
-                if (patience == 0 || found.Any(v => v.Rule != Left)) throw new ShouldAssertException(string.Join('\n', found.Take(20)));
+                if (found.Count == 0) return true;
+                if (!canRetry || found.Any(v => v.Rule != Left)) throw new ShouldAssertException(string.Join('\n', found.Take(20)));
             }
-            catch (NpgsqlException e) when (e.IsTransient && patience > 0)
+            catch (NpgsqlException e) when (e.IsTransient && canRetry)
             {
                 // It may still recover from a test's last kill.
             }
 
-            await tick.WaitForNextTickAsync();
-        }
+            return false;
+        }, "a stored history without violations");
+        return sessions;
     }
 
     private void One(StoredSession session)

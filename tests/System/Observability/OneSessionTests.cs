@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Cavra.Actors.SystemTests.Credentials;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Receivers;
 using Cavra.Actors.Testing.Vault;
 
@@ -104,29 +104,30 @@ public sealed class OneSessionTests(CredentialInstallation given)
 
     private async Task<List<ReceivedSpan>> Arrived(string trace, params string[] names)
     {
-        var clock = Stopwatch.StartNew();
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (true)
+        List<ReceivedSpan> spans = [];
+        var poller = new Poller(TimeSpan.FromSeconds(60), TimeSpan.FromMilliseconds(50))
         {
-            var spans = given.Traces.Spans.Where(s => s.TraceId == trace).ToList();
-            if (names.All(n => spans.Any(s => s.Name.StartsWith(n, StringComparison.Ordinal)))) return spans;
-            if (clock.Elapsed > TimeSpan.FromSeconds(60))
-                throw new TimeoutException($"{string.Join(", ", names)} wanted; only these came: {string.Join(", ", spans.Select(s => s.Name))}");
-            await tick.WaitForNextTickAsync();
-        }
+            DescribeState = () => "Received: " + string.Join(", ", spans.Select(s => s.Name)),
+        };
+        await poller.UntilAsync(() =>
+        {
+            spans = [.. given.Traces.Spans.Where(s => s.TraceId == trace)];
+            return names.All(n => spans.Any(s => s.Name.StartsWith(n, StringComparison.Ordinal)));
+        }, "the spans " + string.Join(", ", names));
+        return spans;
     }
 
     // Lines are written in batches, a moment after what they tell.
     private async Task<List<JsonObject>> Logged(string name, long session, Predicate<List<JsonObject>> complete)
     {
-        using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        while (true)
+        List<JsonObject> lines = [];
+        var poller = new Poller(TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(20));
+        await poller.UntilAsync(() =>
         {
-            var lines = Lines(given.Installation.Data.Logs, name).Where(l => l["session_id"]?.ToString() == $"{session}").ToList();
-            if (complete(lines)) return lines;
-            await tick.WaitForNextTickAsync(bound.Token);
-        }
+            lines = [.. Lines(given.Installation.Data.Logs, name).Where(l => l["session_id"]?.ToString() == $"{session}")];
+            return complete(lines);
+        }, $"the lines of run {session} in {name}");
+        return lines;
     }
 
     // Each line is a JSON object of its own, or this throws.

@@ -42,12 +42,12 @@ public sealed class InterruptedStartTests : IDisposable
         File.SetUnixFileMode(_folder, File.GetUnixFileMode(_folder) | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);
         using var up = Start();
         using var limit = new CancellationTokenSource(Bound);
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(2));
-        while (!HasCome(moment))
+        await new Poller(Bound, TimeSpan.FromMilliseconds(2)).UntilAsync(() =>
         {
+            if (HasCome(moment)) return true;
             up.HasExited.ShouldBeFalse();
-            await tick.WaitForNextTickAsync(limit.Token);
-        }
+            return false;
+        }, $"startup to reach {moment}");
 
         RunningInstallation.Signal(up, signal);
 
@@ -62,8 +62,7 @@ public sealed class InterruptedStartTests : IDisposable
         File.SetUnixFileMode(_folder, File.GetUnixFileMode(_folder) | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);
         using var up = Start();
         using var limit = new CancellationTokenSource(Bound);
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(2));
-        while (!HasCome(Moment.Database)) await tick.WaitForNextTickAsync(limit.Token);
+        await new Poller(Bound, TimeSpan.FromMilliseconds(2)).UntilAsync(() => HasCome(Moment.Database));
         RunningInstallation.Signal(up, "KILL");
         await up.WaitForExitAsync(limit.Token);
 
@@ -80,10 +79,9 @@ public sealed class InterruptedStartTests : IDisposable
         File.SetUnixFileMode(_folder, File.GetUnixFileMode(_folder) | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);
         using var up = Start();
         using var limit = new CancellationTokenSource(Bound);
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        DevFile? dev;
-        while ((dev = DevFile.Read(Data.DevFile)) is null) await tick.WaitForNextTickAsync(limit.Token);
-        using var client = new SessionClient(name => ClientOf(dev, name));
+        DevFile? dev = null;
+        await new Poller(Bound, TimeSpan.FromMilliseconds(50)).UntilAsync(() => (dev = DevFile.Read(Data.DevFile)) is not null);
+        using var client = new SessionClient(name => ClientOf(dev!, name));
         await client.Put("rb-system-long", """
             runbook_id: rb-system-long
             title: A step that takes its time

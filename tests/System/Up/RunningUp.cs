@@ -8,6 +8,7 @@ namespace Cavra.Actors.SystemTests.Up;
 internal sealed class RunningUp : IAsyncDisposable
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(120);
+    public static readonly Poller Poller = new(Bound, TimeSpan.FromMilliseconds(50));
     private readonly List<string> _lines = [];
     private Process? _up;
 
@@ -96,40 +97,14 @@ internal sealed class RunningUp : IAsyncDisposable
     }
 
     /// <summary>Completes when it has said so.</summary>
-    public Task LineAsync(string text) => UntilAsync(() =>
+    public Task LineAsync(string text) => Poller.UntilAsync(() =>
     {
         if (_up!.HasExited) throw new InvalidOperationException("up ended:\n" + Lines());
-        return Task.FromResult(Lines().Contains(text, StringComparison.Ordinal));
-    });
+        return Lines().Contains(text, StringComparison.Ordinal);
+    }, $"up to print '{text}'");
 
     private string Lines()
     {
         lock (_lines) return string.Join('\n', _lines);
-    }
-
-    public static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        var clock = Stopwatch.StartNew();
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (await tick.WaitForNextTickAsync())
-        {
-            try
-            {
-                if (await condition()) return;
-            }
-            catch (HttpRequestException)
-            {
-                // Not up yet.
-            }
-            if (clock.Elapsed > Bound) throw new TimeoutException();
-        }
-    }
-
-    public static async Task<T> UntilAsync<T>(Func<T?> find)
-        where T : class
-    {
-        T? found = null;
-        await UntilAsync(() => Task.FromResult((found = find()) is not null));
-        return found!;
     }
 }

@@ -25,8 +25,18 @@ public sealed class SupervisorTests : IAsyncDisposable
         await _up.LineAsync("API restarted");
         // It has said so; the address is the same, and it answers.
         using var http = new HttpClient();
-        var api = await RunningUp.UntilAsync(() => DevFile.Read(_up.Data.DevFile));
-        await RunningUp.UntilAsync(async () => (await http.GetAsync(new Uri(api.Api + "/readyz"))).IsSuccessStatusCode);
+        await RunningUp.Poller.UntilAsync(async () =>
+        {
+            try
+            {
+                return DevFile.Read(_up.Data.DevFile) is { } api && (await http.GetAsync(new Uri(api.Api + "/readyz"))).IsSuccessStatusCode;
+            }
+            catch (HttpRequestException)
+            {
+                // Not up yet.
+                return false;
+            }
+        }, "the restarted server to be ready");
         PidsFile.Read(_up.Data.PidsFile)!.Api.ShouldNotBe(first.Api);
 
         (await _up.RunAsync("runbook", "list", "-o", "json")).Output.ShouldContain("rb-disk-pressure");
@@ -54,11 +64,10 @@ public sealed class SupervisorTests : IAsyncDisposable
         Kill(worker);
         await _up.LineAsync("worker local-1 restarted");
         Directory.Delete(_up.Data.PidsFile);
-        await RunningUp.UntilAsync(() => Task.FromResult(PidsFile.Read(_up.Data.PidsFile)?.Workers is [var again] && again != worker));
+        await RunningUp.Poller.UntilAsync(() => PidsFile.Read(_up.Data.PidsFile)?.Workers is [var again] && again != worker);
         Kill(first);
-        await RunningUp.UntilAsync(() =>
-            Task.FromResult(PidsFile.Read(_up.Data.PidsFile) is { Postgres: > 1 } now && now.Postgres != first && RunningUp.IsAlive(now.Postgres))
-        );
+        await RunningUp.Poller.UntilAsync(() =>
+            PidsFile.Read(_up.Data.PidsFile) is { Postgres: > 1 } now && now.Postgres != first && RunningUp.IsAlive(now.Postgres));
         var pids = PidsFile.Read(_up.Data.PidsFile)!;
 
         await _up.EndAsync("KILL");

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.SystemTests.Faults;
+using Cavra.Actors.Testing;
 
 namespace Cavra.Actors.SystemTests.Workers;
 
@@ -50,9 +51,8 @@ public sealed class ApprovedTogetherTests(FaultInstallation installation)
 
     private static async Task UntilItWaits(SessionClient client, long session)
     {
-        using var bound = new CancellationTokenSource(Bound);
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
-        while (!(await WaitingFor(client, session)).StartsWith(Waits, StringComparison.Ordinal)) await tick.WaitForNextTickAsync(bound.Token);
+        var poller = new Poller(Bound, TimeSpan.FromMilliseconds(100));
+        await poller.ReadUntilAsync(() => WaitingFor(client, session), reason => reason.StartsWith(Waits, StringComparison.Ordinal));
     }
 
     private static async Task<string> WaitingFor(SessionClient client, long session)

@@ -46,9 +46,8 @@ public sealed class PgBouncer : IDisposable
             RedirectStandardOutput = true,
         };
         var bouncer = new PgBouncer(folder, Process.Start(start)!);
-        using var limit = new CancellationTokenSource(StartTimeout);
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        while (!await AnswersAsync(Path.Combine(folder, ".s.PGSQL.6432"), limit.Token)) await tick.WaitForNextTickAsync(limit.Token);
+        var poller = new Poller(StartTimeout, TimeSpan.FromMilliseconds(20));
+        await poller.UntilAsync(token => AnswersAsync(Path.Combine(folder, ".s.PGSQL.6432"), token), "PgBouncer to listen");
         return bouncer;
     }
 

@@ -61,15 +61,13 @@ public sealed class NginxServer : IAsyncDisposable
     public static async Task<NginxServer> Start(Uri api, int? port = null, string path = "/", bool takesPathOff = false)
     {
         var server = new NginxServer(api, port ?? FreePort(), path, takesPathOff);
-        using var bound = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        while (!await Listens(server.Port))
+        var poller = new Poller(TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(20));
+        await poller.UntilAsync(async cancellationToken =>
         {
-            if (server._process.HasExited) throw new InvalidOperationException(
-                "nginx ended: " + await server._process.StandardError.ReadToEndAsync(bound.Token));
-            await tick.WaitForNextTickAsync(bound.Token);
-        }
-
+            if (await Listens(server.Port)) return true;
+            if (!server._process.HasExited) return false;
+            throw new InvalidOperationException("nginx ended: " + await server._process.StandardError.ReadToEndAsync(cancellationToken));
+        }, $"nginx to listen on port {server.Port}");
         return server;
     }
 

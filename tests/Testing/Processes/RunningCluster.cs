@@ -127,7 +127,7 @@ public sealed class RunningCluster : IAsyncDisposable
     public async Task RunsAgain(string name, int former)
     {
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(5) };
-        await Until(() => $"{name} does not run again", async () =>
+        await Until($"{name} to restart", async () =>
         {
             if (Pid(name) == former || DevFile.Read(Data.DevFileOf(name)) is not { } dev) return false;
             try
@@ -151,21 +151,20 @@ public sealed class RunningCluster : IAsyncDisposable
 
     /// <summary>Completes when a host has logged a text after what it had logged before.</summary>
     public Task Logs(string host, string text, string before) =>
-        Until(() => $"{host} did not log '{text}'", () => Task.FromResult(Log(host)[before.Length..].Contains(text, StringComparison.Ordinal)));
+        Until($"{host} to log '{text}'", () => Task.FromResult(Log(host)[before.Length..].Contains(text, StringComparison.Ordinal)));
 
     /// <summary>Completes when the supervisor has said it.</summary>
-    private Task Said(string text) => Until(() => $"'{text}' was not said", () => Task.FromResult(Output().Contains(text, StringComparison.Ordinal)));
+    private Task Said(string text) => Until($"the output '{text}'", () => Task.FromResult(Output().Contains(text, StringComparison.Ordinal)));
 
-    private async Task Until(Func<string> problem, Func<Task<bool>> condition)
+    private async Task Until(string awaited, Func<Task<bool>> condition)
     {
-        var clock = Stopwatch.StartNew();
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (!await condition())
+        var poller = new Poller(Bound, TimeSpan.FromMilliseconds(50)) { DescribeState = Output };
+        await poller.UntilAsync(async () =>
         {
-            if (_up.HasExited || clock.Elapsed > Bound)
-                throw new InvalidOperationException($"{problem()} (the supervisor has ended: {_up.HasExited}):\n{Output()}");
-            await tick.WaitForNextTickAsync();
-        }
+            if (await condition()) return true;
+            if (_up.HasExited) throw new InvalidOperationException($"The supervisor exited while the test waited for {awaited}:\n{Output()}");
+            return false;
+        }, awaited);
     }
 
     /// <inheritdoc/>

@@ -119,22 +119,16 @@ public sealed class RunningInstallation : IAsyncDisposable
     {
         File.Delete(Data.DevFile);
         Api = Launch("ApiHost", "api", new() { ["CAVRA_API_PORT"] = $"{_apiPort}", ["CAVRA_AGENT_PORT"] = $"{_agentPort}" }, []);
-        var clock = Stopwatch.StartNew();
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(5) };
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (true)
+        var poller = new Poller(StartBound, TimeSpan.FromMilliseconds(50)) { DescribeState = () => LogTail("api") };
+        await poller.UntilAsync(async () =>
         {
             if (Api.HasExited) throw new InvalidOperationException($"the API host ended with {Api.ExitCode}:\n{LogTail("api")}");
-            if (clock.Elapsed > StartBound) throw new TimeoutException($"the API host was not ready within {StartBound}:\n{LogTail("api")}");
-            if (DevFile.Read(Data.DevFile) is { } dev && await IsReady(http, dev))
-            {
-                Dev = dev;
-                (_apiPort, _agentPort) = (new Uri(dev.Api).Port, new Uri(dev.Agent).Port);
-                return;
-            }
-
-            await tick.WaitForNextTickAsync();
-        }
+            if (DevFile.Read(Data.DevFile) is not { } dev || !await IsReady(http, dev)) return false;
+            Dev = dev;
+            (_apiPort, _agentPort) = (new Uri(dev.Api).Port, new Uri(dev.Agent).Port);
+            return true;
+        }, "the API host to be ready");
     }
 
     /// <summary>Starts a worker (again).</summary>

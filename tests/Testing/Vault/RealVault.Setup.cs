@@ -70,10 +70,8 @@ public sealed partial class RealVault
         }
 
         // A new version 2 engine answers 400 until it has initialized its storage.
-        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        while ((await SendAsync(HttpMethod.Post, $"{mount}/data/{path}", new { data })).Status != 200)
-            await tick.WaitForNextTickAsync(deadline.Token);
+        var poller = new Poller(TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(20));
+        await poller.UntilAsync(async () => (await SendAsync(HttpMethod.Post, $"{mount}/data/{path}", new { data })).Status == 200);
     }
 
     /// <summary>Creates a role of the engine <c>database</c> whose users can log in to a test database and create tables in it.</summary>

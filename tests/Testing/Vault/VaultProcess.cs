@@ -106,13 +106,16 @@ public sealed class VaultProcess : IAsyncDisposable
 
     private async Task<bool> WaitForStartAsync(string log)
     {
-        var waited = Stopwatch.StartNew();
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (!_process.HasExited && waited.Elapsed < StartTimeout && await tick.WaitForNextTickAsync())
+        try
         {
-            if (File.Exists(log) && (await File.ReadAllTextAsync(log)).Contains("Vault server started", StringComparison.Ordinal)) return true;
+            await new Poller(StartTimeout, TimeSpan.FromMilliseconds(50)).UntilAsync(async () => _process.HasExited
+                || (File.Exists(log) && (await File.ReadAllTextAsync(log)).Contains("Vault server started", StringComparison.Ordinal)));
+            return !_process.HasExited;
         }
-
-        return false;
+        catch (TimeoutException)
+        {
+            // The caller tries another port, and reports Vault's log after the last attempt.
+            return false;
+        }
     }
 }

@@ -1,4 +1,5 @@
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.Workers.Channel;
 
@@ -145,7 +146,7 @@ public sealed class ChannelLossTests : AgentFixture
         await Orchestrator.Assign(assignment);
         await Orchestrator.Send(StandIn.Command(assignment, 1));
         await Orchestrator.Next<StepStartedFrame>();
-        await WaitForFile(Path.Combine(WorkFolder(1), "note"));
+        await new Poller(StandIn.Generous, TimeSpan.FromMilliseconds(10)).UntilAsync(() => File.Exists(Path.Combine(WorkFolder(1), "note")));
         await Restart();
 
         var unknown = await Orchestrator.Next<StepResultFrame>();
@@ -169,13 +170,5 @@ public sealed class ChannelLossTests : AgentFixture
         await Restart();
         var again = await Orchestrator.Next<StepResultFrame>();
         (again.Status, again.Stdout, again.LastStreamSeq, again.Truncated).ShouldBe((StepOutcome.Succeeded, "1\n", 0, true));
-    }
-
-    private static async Task WaitForFile(string path)
-    {
-        using var limit = new CancellationTokenSource(StandIn.Generous);
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
-        while (!File.Exists(path))
-            await tick.WaitForNextTickAsync(limit.Token);
     }
 }

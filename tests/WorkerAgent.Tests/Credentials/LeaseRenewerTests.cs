@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Leases;
 using Cavra.Actors.Credentials.Vault;
@@ -153,23 +152,13 @@ public sealed class LeaseRenewerTests : IAsyncLifetime, IDisposable
     private async Task RunFor(TimeSpan duration)
     {
         var end = _time.GetUtcNow() + duration;
-        var waiting = Stopwatch.StartNew();
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
-        while (true)
+        var poller = new Poller(TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(5));
+        await poller.UntilAsync(() =>
         {
-            if (_time.NextDue is { } due)
-            {
-                if (due > end) break;
-                _time.AdvanceTo(due);
-                waiting.Restart();
-            }
-            else if (waiting.Elapsed > StandIn.Generous)
-            {
-                throw new TimeoutException("no renewal was planned");
-            }
-
-            await tick.WaitForNextTickAsync();
-        }
+            if (_time.NextDue is not { } due) return false;
+            if (due <= end) _time.AdvanceTo(due);
+            return due > end;
+        }, $"renewals to be scheduled for {duration}");
 
         _time.AdvanceTo(end);
     }

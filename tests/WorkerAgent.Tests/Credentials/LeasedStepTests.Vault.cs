@@ -1,6 +1,7 @@
 using Cavra.Actors.Credentials;
 using Cavra.Actors.Credentials.Vault;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Postgres;
 using Cavra.Actors.Testing.Vault;
 using Cavra.Actors.WorkerAgent.Tests.Channel;
@@ -12,6 +13,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.Credentials;
 public sealed partial class LeasedStepTests
 {
     private const string WaitForGo = "while [ ! -e go ]; do sleep 0.05; done";
+    private static readonly Poller Poller = new(StandIn.Generous, TimeSpan.FromMilliseconds(50));
     private static readonly CredentialUse DatabaseUse = new("cred-db", "PGPASSWORD", 300);
     private readonly string _role = "r" + Guid.NewGuid().ToString("N")[..7];
     private TestDatabase? _database;
@@ -127,7 +129,7 @@ public sealed partial class LeasedStepTests
 
         await Orchestrator.NextNote(mayRevokeLeases ? LeaseChange.Revoked : LeaseChange.RevocationAsked);
         (await vault.ListAsync("auth/token/accessors")).ShouldNotContain(accessor);
-        await WaitUntilAsync(async () => (await ListUsersAsync()).Count == 0);
+        await Poller.UntilAsync(async () => (await ListUsersAsync()).Count == 0);
     }
 
     [RealVaultFact]
@@ -170,13 +172,6 @@ public sealed partial class LeasedStepTests
         }
     }
 
-    private static async Task WaitUntilAsync(Func<Task<bool>> condition)
-    {
-        using var deadline = new CancellationTokenSource(StandIn.Generous);
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (!await condition()) await tick.WaitForNextTickAsync(deadline.Token);
-    }
-
     private async Task StartWithVaultAsync(string ttl = "5m", string maxTtl = "1h", bool mayRevokeLeases = true)
     {
         _database = await TestDatabase.CreateAsync(migrated: false);
@@ -191,7 +186,7 @@ public sealed partial class LeasedStepTests
 
     private async Task<string> TakeCopiedPasswordAsync()
     {
-        await WaitUntilAsync(() => Task.FromResult(File.Exists(Path.Combine(WorkFolder(1), "copied"))));
+        await Poller.UntilAsync(() => File.Exists(Path.Combine(WorkFolder(1), "copied")));
         var copy = Path.Combine(WorkFolder(1), "copy");
         var password = await File.ReadAllTextAsync(copy);
         File.Delete(copy);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Ssh;
 using Cavra.Actors.WorkerAgent.Execution;
 using Cavra.Actors.WorkerAgent.Sandbox.Native;
@@ -141,11 +142,12 @@ public sealed class HostConnectionTests(SandboxFixture sandbox, HostConnectionTe
         return end with { StdoutTail = observer.Text("stdout") };
     }
 
-    private static async Task Appears(string file, CancellationToken cancellationToken)
-    {
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
-        while (!File.Exists(file)) await tick.WaitForNextTickAsync(cancellationToken);
-    }
+    private static Task Appears(string file, CancellationToken cancellationToken) =>
+        new Poller(HostStep.Limit, TimeSpan.FromMilliseconds(5)).UntilAsync(() =>
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return File.Exists(file);
+        }, $"{file} to exist");
 
     /// <summary>Clients that hold a connection of a session: those that have its folder.</summary>
     private static int[] Clients(string session)

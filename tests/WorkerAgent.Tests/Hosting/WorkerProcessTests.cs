@@ -3,6 +3,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Keys;
 using Cavra.Actors.WorkerAgent.Hosting;
 using Cavra.Actors.WorkerAgent.Tests.Channel;
@@ -186,9 +187,8 @@ public sealed class WorkerProcessTests : IAsyncLifetime
         var label = SandboxSetup.LabelFor(Path.Combine(_folder, "data"));
         var worker = StartWorker();
         // Made right before the first sandbox is started, which lives for a part of a second.
-        using var limit = new CancellationTokenSource(StandIn.Generous);
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(1));
-        while (!Directory.Exists(Path.Combine(_folder, "data", "sandbox", "trial"))) await tick.WaitForNextTickAsync(limit.Token);
+        var poller = new Poller(StandIn.Generous, TimeSpan.FromMilliseconds(1));
+        await poller.UntilAsync(() => Directory.Exists(Path.Combine(_folder, "data", "sandbox", "trial")));
         Signal(worker, signal);
         await worker.WaitForExitAsync().WaitAsync(StandIn.Generous);
         Process.GetProcesses().Where(process => Mentions(process.Id, label)).ShouldBeEmpty();
@@ -206,9 +206,8 @@ public sealed class WorkerProcessTests : IAsyncLifetime
     public async Task Ended_AtAnyMomentOfItsStart_LeavesNothing(string signal, StartedSoFar moment)
     {
         var worker = StartWorker();
-        using var limit = new CancellationTokenSource(StandIn.Generous);
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(1));
-        while (!HasCome(moment, worker.Id)) await tick.WaitForNextTickAsync(limit.Token);
+        var poller = new Poller(StandIn.Generous, TimeSpan.FromMilliseconds(1));
+        await poller.UntilAsync(() => HasCome(moment, worker.Id), $"startup to reach {moment}");
 
         Signal(worker, signal);
 
@@ -251,9 +250,9 @@ public sealed class WorkerProcessTests : IAsyncLifetime
         var check = Process.Start(start)!;
         _processes.Add(check);
         using var limit = new CancellationTokenSource(StandIn.Generous);
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(1));
-        while (Directory.GetDirectories(temporary, "cavra-check-*") is not [var folder] || !Directory.Exists(folder + "/sandbox/trial"))
-            await tick.WaitForNextTickAsync(limit.Token);
+        var poller = new Poller(StandIn.Generous, TimeSpan.FromMilliseconds(1));
+        await poller.UntilAsync(() =>
+            Directory.GetDirectories(temporary, "cavra-check-*") is [var folder] && Directory.Exists(folder + "/sandbox/trial"));
 
         Signal(check, "INT");
 
@@ -367,12 +366,11 @@ public sealed class WorkerProcessTests : IAsyncLifetime
 
     private static async Task AwaitCommandLines(string marker, bool some)
     {
-        using var limit = new CancellationTokenSource(StandIn.Generous);
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
+        var poller = new Poller(StandIn.Generous, TimeSpan.FromMilliseconds(20));
         // The script that mentions it stands in a command line before it runs; the sleep itself only afterwards.
         var wanted = some ? "sleep\0" + marker : marker;
-        while (Process.GetProcesses().Any(process => Mentions(process.Id, wanted)) != some)
-            await tick.WaitForNextTickAsync(limit.Token);
+        await poller.UntilAsync(
+            () => Process.GetProcesses().Any(process => Mentions(process.Id, wanted)) == some, $"{(some ? "a" : "no")} process with {marker}");
     }
 
     private static bool Mentions(int pid, string marker)

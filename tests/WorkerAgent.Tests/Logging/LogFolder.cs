@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.Telemetry.Logging;
+using Cavra.Actors.Testing;
 using Microsoft.Extensions.Configuration;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Logging;
@@ -39,8 +40,7 @@ internal sealed class LogFolder : IDisposable
 
     internal async Task WaitForAsync(string text, string name = "api.log")
     {
-        using var timeout = new CancellationTokenSource(Generous);
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        while (!Read(name).Contains(text, StringComparison.Ordinal)) await tick.WaitForNextTickAsync(timeout.Token);
+        var poller = new Poller(Generous, TimeSpan.FromMilliseconds(20));
+        await poller.UntilAsync(() => Read(name).Contains(text, StringComparison.Ordinal), $"'{text}' in {name}");
     }
 }

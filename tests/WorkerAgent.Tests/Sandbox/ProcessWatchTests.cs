@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cavra.Actors.Testing;
 using Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
@@ -22,13 +23,12 @@ public sealed class ProcessWatchTests
             TaskScheduler.Default
         );
         using var limit = new CancellationTokenSource(SandboxFixture.Generous);
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(1));
-        string? thread;
-        while ((thread = WaitingThread()) is null) await tick.WaitForNextTickAsync(limit.Token);
+        var poller = new Poller(SandboxFixture.Generous, TimeSpan.FromMilliseconds(1));
+        var thread = await poller.ReadUntilAsync(() => Task.FromResult(WaitingThread()), id => id is not null, "a thread that waits for the process");
 
         for (var signal = 0; signal < 20; signal++)
         {
-            using var kill = Process.Start("kill", ["-CHLD", thread]);
+            using var kill = Process.Start("kill", ["-CHLD", thread!]);
             await kill.WaitForExitAsync(limit.Token);
         }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Testing.Facts;
 using Cavra.Actors.WorkerAgent.Sandbox.Egress;
 using Cavra.Actors.WorkerAgent.Sandbox.Native;
@@ -60,10 +61,8 @@ public sealed class ThreadIdentityTests(SandboxFixture sandbox) : IClassFixture<
     /// <summary>Other tests start sandboxes meanwhile, for which the spawner's thread is elsewhere for a moment.</summary>
     private static async Task NobodyStaysElsewhere()
     {
-        using var bound = new CancellationTokenSource(SandboxFixture.Generous);
-        List<string> strays;
-        while ((strays = Strays()).Count > 0 && !bound.IsCancellationRequested) await Task.Yield();
-        strays.ShouldBeEmpty();
+        var poller = new Poller(SandboxFixture.Generous, TimeSpan.Zero) { DescribeState = () => string.Join('\n', Strays()) };
+        await poller.UntilAsync(() => Strays().Count == 0);
     }
 
     /// <summary>Threads of this process that are not what its first thread is.</summary>

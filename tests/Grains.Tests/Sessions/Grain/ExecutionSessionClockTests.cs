@@ -1,4 +1,5 @@
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Testing;
 using Cavra.Actors.Workers.Channel;
 using static Cavra.Actors.Grains.Sessions.SessionGiven;
 using static Cavra.Actors.Grains.Sessions.SessionHost;
@@ -156,9 +157,7 @@ public class ExecutionSessionClockTests
 
         PassMinutes(host, 4);
 
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (host.Host.ActivationCount >= active && !patience.IsCancellationRequested) await Task.Yield();
-        host.Host.ActivationCount.ShouldBeLessThan(active);
+        await new Poller(TimeSpan.FromSeconds(30), TimeSpan.Zero).UntilAsync(() => host.Host.ActivationCount < active);
         (await host.Session.View())!.State.ShouldBe(SessionState.Cancelled);
         host.Journal.Loads.ShouldBe(1);
     }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Installation.Files;
 using Cavra.Actors.SystemTests.Cluster;
@@ -103,18 +104,15 @@ public abstract class TransportWorker(ClusterOfProcesses processes, string trans
         return _started[^1];
     }
 
-    internal async Task<JsonNode> WaitForAsync(Func<JsonNode, bool> condition)
+    internal async Task<JsonNode> WaitForAsync(Func<JsonNode, bool> condition, [CallerArgumentExpression(nameof(condition))] string awaited = "")
     {
-        var clock = Stopwatch.StartNew();
-        using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (true)
+        var poller = new Poller(Timeout, TimeSpan.FromMilliseconds(50)) { DescribeState = () => Cluster.Log(Name) };
+        return await poller.ReadUntilAsync(() => Client.Worker(Name), worker =>
         {
-            var worker = await Client.Worker(Name);
-            if (worker["worker_id"] is not null && condition(worker)) return worker;
-            if (Process.HasExited) Assert.Fail($"The worker exited with {Process.ExitCode}: {await Process.StandardError.ReadToEndAsync()}");
-            if (clock.Elapsed > Timeout) Assert.Fail($"{worker}\n{Cluster.Log(Name)}");
-            await poll.WaitForNextTickAsync();
-        }
+            if (worker["worker_id"] is not null && condition(worker)) return true;
+            if (Process.HasExited) Assert.Fail($"The worker exited with {Process.ExitCode}: {Process.StandardError.ReadToEnd()}");
+            return false;
+        }, $"worker {Name} to meet {awaited}");
     }
 
     /// <summary>Stores a runbook that only this worker can run, and starts it.</summary>

@@ -1,0 +1,49 @@
+using Cavra.Actors.Testing;
+
+namespace Cavra.Actors.Contracts.Architecture;
+
+/// <summary>The polling helper that all test projects share.</summary>
+public sealed class PollerTests
+{
+    private static readonly TimeSpan ShortTimeout = TimeSpan.FromMilliseconds(20);
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task ConditionThatBecomesTrue_ReturnsTheFirstMatchingValue(int intervalMilliseconds)
+    {
+        var reads = 0;
+        var poller = new Poller(TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(intervalMilliseconds));
+
+        (await poller.ReadUntilAsync(() => Task.FromResult(++reads), count => count >= 3)).ShouldBe(3);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Timeout_NamesTheConditionTheLastValueAndTheState(int intervalMilliseconds)
+    {
+        var poller = new Poller(ShortTimeout, TimeSpan.FromMilliseconds(intervalMilliseconds)) { DescribeState = () => "log tail" };
+
+        var error = await Assert.ThrowsAsync<TimeoutException>(() => poller.ReadUntilAsync(() => Task.FromResult(1), count => count == 2));
+
+        error.Message.ShouldEndWith("while waiting for: count => count == 2\nLast value: 1\nlog tail");
+    }
+
+    [Fact]
+    public async Task CheckThatNeverCompletes_TimesOut()
+    {
+        var poller = new Poller(ShortTimeout, TimeSpan.Zero);
+
+        var error = await Assert.ThrowsAsync<TimeoutException>(() => poller.UntilAsync(() => new TaskCompletionSource<bool>().Task, "a reply"));
+
+        error.Message.ShouldEndWith("while waiting for: a reply");
+    }
+
+    // StepHolder is a worker stand-in that sends heartbeats and reconnects. It does not wait for a condition.
+    [Fact]
+    public void Tests_HaveNoOtherPollingTimers() =>
+        SourceTree.Mentions(
+            SourceTree.Files("tests").Where(file => Path.GetFileName(file) is not ("Poller.cs" or "PollerTests.cs" or "StepHolder.cs")),
+            "new PeriodicTimer(").ShouldBeEmpty();
+}

@@ -1,0 +1,52 @@
+using System.Runtime.CompilerServices;
+
+namespace Cavra.Actors.Testing;
+
+/// <summary>Checks a condition until it is true. After the timeout, throws a <see cref="TimeoutException"/> that names the condition.</summary>
+/// <param name="timeout">The limit for each wait, including a check that is still running.</param>
+/// <param name="interval">The time between checks. With zero, the poller only yields between them.</param>
+public sealed class Poller(TimeSpan timeout, TimeSpan interval)
+{
+    /// <summary>Returns diagnostics for the timeout message, such as the end of a log.</summary>
+    public Func<string>? DescribeState { get; init; }
+
+    /// <summary>Waits until the condition is true. By default, the timeout message quotes the condition's source code.</summary>
+    public Task UntilAsync(Func<bool> condition, [CallerArgumentExpression(nameof(condition))] string awaited = "") =>
+        PollAsync(_ => Task.FromResult(condition()), () => awaited);
+
+    /// <inheritdoc cref="UntilAsync(Func{bool}, string)"/>
+    public Task UntilAsync(Func<Task<bool>> condition, [CallerArgumentExpression(nameof(condition))] string awaited = "") =>
+        PollAsync(_ => condition(), () => awaited);
+
+    /// <summary>Waits until the condition is true. The condition's token is canceled at the timeout.</summary>
+    public Task UntilAsync(Func<CancellationToken, Task<bool>> condition, [CallerArgumentExpression(nameof(condition))] string awaited = "") =>
+        PollAsync(condition, () => awaited);
+
+    /// <summary>Returns the first value that meets the condition. The timeout message includes the last value that was read.</summary>
+    public async Task<T> ReadUntilAsync<T>(
+        Func<Task<T>> read, Func<T, bool> condition, [CallerArgumentExpression(nameof(condition))] string awaited = "")
+    {
+        T last = default!;
+        await PollAsync(async _ => condition(last = await read()), () => $"{awaited}\nLast value: {last}");
+        return last;
+    }
+
+    private async Task PollAsync(Func<CancellationToken, Task<bool>> condition, Func<string> describeAwaited)
+    {
+        using var deadline = new CancellationTokenSource(timeout);
+        using var timer = interval > TimeSpan.Zero ? new PeriodicTimer(interval) : null;
+        try
+        {
+            while (!await condition(deadline.Token).WaitAsync(deadline.Token))
+            {
+                deadline.Token.ThrowIfCancellationRequested();
+                if (timer is null) await Task.Yield();
+                else await timer.WaitForNextTickAsync(deadline.Token);
+            }
+        }
+        catch (OperationCanceledException error) when (deadline.IsCancellationRequested)
+        {
+            throw new TimeoutException($"Timed out after {timeout} while waiting for: {describeAwaited()}\n{DescribeState?.Invoke()}".TrimEnd(), error);
+        }
+    }
+}
