@@ -9,6 +9,7 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Redaction;
+using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
@@ -94,7 +95,7 @@ internal sealed class InProcessServer(
     /// <inheritdoc/>
     public async Task<byte[]> LoadFile(SessionId session, string sha256, CancellationToken cancellationToken) =>
         await Call(() => files.Load(client, session, sha256, cancellationToken))
-        ?? throw new AgentServerException("not_found", "the file was not found in this run");
+        ?? throw new AgentServerException(ApiError.NotFound, "the file was not found in this run");
 
     /// <inheritdoc/>
     public async Task<KeptFileRoom> RoomForFiles(SessionId session, CancellationToken cancellationToken)

@@ -29,7 +29,7 @@ internal sealed class DashboardRoutes(SiloSettings settings, DashboardCookie coo
                 new RouteDoc("Grant this browser read access to the Orleans dashboard for up to one hour")
                 {
                     AnswerExample = """{"address":"/orleans/","expires_at":"2026-01-01T13:00:00Z"}""",
-                    Codes = ["not_found"],
+                    Codes = [ApiError.NotFound],
                 }
             );
         if (settings.Cluster.HasDashboard)
@@ -41,7 +41,7 @@ internal sealed class DashboardRoutes(SiloSettings settings, DashboardCookie coo
         if (!settings.Cluster.HasDashboard)
             return ProblemAnswer.Write(
                 context,
-                "not_found",
+                ApiError.NotFound,
                 $"The Orleans dashboard is disabled. To enable it, set {SettingTable.Dashboard.Variable}=true on all servers."
             );
         var end = cookie.Give(context, Caller.Of(context), Authenticator.Bearer(context.Request)!);

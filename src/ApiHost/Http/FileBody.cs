@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http;
 
@@ -8,12 +9,12 @@ internal static class FileBody
     /// <summary>Its bytes; null when a problem was answered.</summary>
     /// <param name="limit">Most bytes.</param>
     /// <param name="tooLarge">The code for more than that.</param>
-    public static async Task<byte[]?> Read(HttpContext context, int limit, string tooLarge = "body_too_large")
+    public static async Task<byte[]?> Read(HttpContext context, int limit, ApiError? tooLarge = null)
     {
         // No form of another site can send this type.
         if (context.Request.ContentType is not "application/octet-stream")
         {
-            await ProblemAnswer.Write(context, "unsupported_media_type",
+            await ProblemAnswer.Write(context, ApiError.UnsupportedMediaType,
                 "Send the file as raw bytes with the content type application/octet-stream.");
             return null;
         }
@@ -38,7 +39,7 @@ internal static class FileBody
             reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
         }
 
-        await ProblemAnswer.Write(context, tooLarge, $"The file exceeds the limit of {limit} bytes.");
+        await ProblemAnswer.Write(context, tooLarge ?? ApiError.BodyTooLarge, $"The file exceeds the limit of {limit} bytes.");
         return null;
     }
 }

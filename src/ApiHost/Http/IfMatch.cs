@@ -40,8 +40,9 @@ internal static class IfMatch
         }
 
         await ProblemAnswer.Write(context, version is null
-            ? Refusal.Of("version_conflict", "The resource does not exist yet. Omit If-Match to create it.")
-            : Refusal.Of("version_conflict", $"The current version is {version}. Reload the resource and try again.").With("version", $"{version}"));
+            ? Refusal.Of(ApiError.VersionConflict, "The resource does not exist yet. Omit If-Match to create it.")
+            : Refusal.Of(ApiError.VersionConflict,
+                $"The current version is {version}. Reload the resource and try again.").With("version", $"{version}"));
         return false;
     }
 

@@ -1,5 +1,6 @@
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http;
 
@@ -21,7 +22,7 @@ internal static class Named
 
     /// <summary>Answers that there is no such thing.</summary>
     public static Task Missing(HttpContext context, string kind) =>
-        ProblemAnswer.Write(context, "not_found", $"The {kind} was not found, or you do not have access to it.");
+        ProblemAnswer.Write(context, ApiError.NotFound, $"The {kind} was not found, or you do not have access to it.");
 
     /// <summary>Answers a change.</summary>
     public static Task Write<T>(HttpContext context, Edit<T> edit)

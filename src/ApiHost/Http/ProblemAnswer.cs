@@ -17,7 +17,7 @@ internal static class ProblemAnswer
     private static readonly ImmutableArray<string> Integers = ["session_id", "step_number", "current_step", "held_by_session", "version"];
 
     /// <summary>Answers with a code and an explanation.</summary>
-    public static Task Write(HttpContext context, string code, string detail) => Write(context, Refusal.Of(code, detail));
+    public static Task Write(HttpContext context, ApiError code, string detail) => Write(context, Refusal.Of(code, detail));
 
     /// <summary>Answers 400 for one field.</summary>
     public static Task Invalid(HttpContext context, string field, string message) =>
@@ -27,10 +27,9 @@ internal static class ProblemAnswer
     public static Task Invalid(HttpContext context, Dictionary<string, List<string>> errors)
     {
         var first = errors.First();
-        return Write(context, new Refusal
+        var detail = errors.Count == 1 ? $"{first.Key}: {first.Value[0]}" : $"{errors.Count} fields are invalid. See the 'errors' field for details.";
+        return Write(context, Refusal.Of(ApiError.ValidationFailed, detail) with
         {
-            Code = "validation_failed",
-            Detail = errors.Count == 1 ? $"{first.Key}: {first.Value[0]}" : $"{errors.Count} fields are invalid. See the 'errors' field for details.",
             Errors = errors.ToImmutableSortedDictionary(e => e.Key, e => e.Value.ToImmutableArray()),
         });
     }
@@ -38,7 +37,7 @@ internal static class ProblemAnswer
     /// <summary>Answers with a grain's refusal. A 403 is in the audit log first.</summary>
     public static async Task Write(HttpContext context, Refusal refusal, ImmutableArray<RunbookProblem> problems = default)
     {
-        var status = Problems.StatusOf(refusal.Code);
+        var status = ApiError.FromWire(refusal.Code).Status;
         if (status == StatusCodes.Status403Forbidden && context.Features.Get<Caller>() is { } caller)
             await context.RequestServices.GetRequiredService<EdgeAudit>().Refused(context, caller.Actor, refusal);
         context.Features.Set(refusal);
@@ -53,7 +52,7 @@ internal static class ProblemAnswer
     {
         json.WriteStartObject();
         json.WriteString("type", "urn:cavra:problem:" + refusal.Code);
-        json.WriteString("title", Problems.TitleOf(refusal.Code));
+        json.WriteString("title", ApiError.FromWire(refusal.Code).Title);
         json.WriteNumber("status", status);
         json.WriteString("detail", refusal.Detail);
         json.WriteString("code", refusal.Code);

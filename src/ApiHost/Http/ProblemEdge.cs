@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Endpoints.Changes;
 using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Evidence.Signing;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http;
 
@@ -35,7 +36,7 @@ internal sealed partial class ProblemEdge(RequestDelegate next, ProcessMetrics m
             await next(context);
             var response = context.Response;
             if (response.StatusCode >= 400 && !response.HasStarted && response.ContentType is null)
-                await ProblemAnswer.Write(context, Problems.CodeOf(response.StatusCode), DetailOf(context));
+                await ProblemAnswer.Write(context, GetCodeForStatus(response.StatusCode), DetailOf(context));
         }
         catch (Exception) when (context.RequestAborted.IsCancellationRequested)
         {
@@ -43,26 +44,26 @@ internal sealed partial class ProblemEdge(RequestDelegate next, ProcessMetrics m
         }
         catch (BadHttpRequestException e)
         {
-            await Answer(context, Problems.CodeOf(e.StatusCode), e.Message);
+            await Answer(context, GetCodeForStatus(e.StatusCode), e.Message);
         }
         catch (EvidenceSigningException e)
         {
             Unavailable(context.Request.Method, context.Request.Path, e.GetType().Name, e.Message);
-            await Answer(context, "unavailable", e.Message);
+            await Answer(context, ApiError.Unavailable, e.Message);
         }
         catch (Exception e) when (Outage.Is(e))
         {
             Unavailable(context.Request.Method, context.Request.Path, e.GetType().Name, e.Message);
-            await Answer(context, "unavailable", "The service is temporarily unavailable. Try again shortly.");
+            await Answer(context, ApiError.Unavailable, "The service is temporarily unavailable. Try again shortly.");
         }
         catch (Exception e)
         {
             Failed(e, context.Request.Method, context.Request.Path, RequestTrace.Of(context).TraceId);
-            await Answer(context, "internal_error", "An internal error occurred. Search the server logs for the trace ID.");
+            await Answer(context, ApiError.InternalError, "An internal error occurred. Search the server logs for the trace ID.");
         }
     }
 
-    private static async Task Answer(HttpContext context, string code, string detail)
+    private static async Task Answer(HttpContext context, ApiError code, string detail)
     {
         if (context.Response.HasStarted)
         {
@@ -80,6 +81,23 @@ internal sealed partial class ProblemEdge(RequestDelegate next, ProcessMetrics m
     {
         404 => "No endpoint exists at this URL.",
         405 => $"This endpoint does not support {context.Request.Method}. Allowed methods: {context.Response.Headers.Allow}.",
-        _ => Problems.TitleOf(Problems.CodeOf(context.Response.StatusCode)) + ".",
+        _ => GetCodeForStatus(context.Response.StatusCode).Title + ".",
+    };
+
+    /// <summary>The code for a bare status that the framework decided.</summary>
+    private static ApiError GetCodeForStatus(int status) => status switch
+    {
+        400 => ApiError.ValidationFailed,
+        401 => ApiError.Unauthorized,
+        403 => ApiError.Forbidden,
+        404 => ApiError.NotFound,
+        405 => ApiError.MethodNotAllowed,
+        408 => ApiError.MalformedBody,
+        413 => ApiError.BodyTooLarge,
+        415 => ApiError.UnsupportedMediaType,
+        429 => ApiError.RateLimited,
+        503 => ApiError.Unavailable,
+        >= 500 => ApiError.InternalError,
+        _ => ApiError.ValidationFailed,
     };
 }

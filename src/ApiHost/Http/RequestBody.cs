@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text.Unicode;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http;
 
@@ -21,7 +22,7 @@ internal static class RequestBody
     public static async ValueTask<JsonBody?> Object(
         HttpContext context,
         bool optional = false,
-        Func<HttpContext, string, string, Task>? refuse = null
+        Func<HttpContext, ApiError, string, Task>? refuse = null
     )
     {
         refuse ??= ProblemAnswer.Write;
@@ -31,7 +32,7 @@ internal static class RequestBody
         var document = Parse(bytes.Value, out var problem);
         if (document?.RootElement.ValueKind == JsonValueKind.Object) return new JsonBody(document, context);
         document?.Dispose();
-        await refuse(context, "malformed_body", problem ?? "The body must be a JSON object.");
+        await refuse(context, ApiError.MalformedBody, problem ?? "The body must be a JSON object.");
         return null;
     }
 
@@ -55,7 +56,7 @@ internal static class RequestBody
     public static ValueTask<ReadOnlyMemory<byte>?> Bytes(
         HttpContext context,
         bool optional,
-        Func<HttpContext, string, string, Task>? refuse = null
+        Func<HttpContext, ApiError, string, Task>? refuse = null
     ) => Read(context, optional, IsJson, refuse ?? ProblemAnswer.Write);
 
     /// <summary>The body as text of one of several media types; null when a problem was answered.</summary>
@@ -65,7 +66,7 @@ internal static class RequestBody
         if (bytes is null) return null;
         if (bytes.Value.Span.Contains((byte)0))
         {
-            await ProblemAnswer.Write(context, "malformed_body", "The body contains a NUL character.");
+            await ProblemAnswer.Write(context, ApiError.MalformedBody, "The body contains a NUL character.");
             return null;
         }
 
@@ -81,13 +82,13 @@ internal static class RequestBody
         HttpContext context,
         bool optional,
         Func<string, bool> accepts,
-        Func<HttpContext, string, string, Task> refuse
+        Func<HttpContext, ApiError, string, Task> refuse
     )
     {
         var request = context.Request;
         if (request.ContentLength > Limit)
         {
-            await refuse(context, "body_too_large", $"The request body exceeds the limit of {Limit} bytes.");
+            await refuse(context, ApiError.BodyTooLarge, $"The request body exceeds the limit of {Limit} bytes.");
             return null;
         }
 
@@ -100,19 +101,20 @@ internal static class RequestBody
             );
         if (!(optional && none) && !AcceptsType(request.ContentType, accepts))
         {
-            await refuse(context, "unsupported_media_type", $"This endpoint does not support the content type '{Bounded(request.ContentType)}'.");
+            await refuse(context, ApiError.UnsupportedMediaType,
+                $"This endpoint does not support the content type '{Bounded(request.ContentType)}'.");
             return null;
         }
 
         var bytes = await ReadAll(request);
         if (bytes is null)
         {
-            await refuse(context, "body_too_large", $"The request body exceeds the limit of {Limit} bytes.");
+            await refuse(context, ApiError.BodyTooLarge, $"The request body exceeds the limit of {Limit} bytes.");
             return null;
         }
 
         if (Utf8.IsValid(bytes)) return bytes;
-        await refuse(context, "malformed_body", "The body is not valid UTF-8.");
+        await refuse(context, ApiError.MalformedBody, "The body is not valid UTF-8.");
         return null;
     }
 

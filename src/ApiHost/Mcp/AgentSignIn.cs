@@ -2,6 +2,7 @@ using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Mcp;
 
@@ -24,7 +25,11 @@ internal sealed class AgentSignIn(ApiSettings settings)
     {
         var open = routes.MapGroup(WellKnown).WithMetadata(Access.Open);
         foreach (var place in new[] { "", Path })
-            open.Get(place, Tell, new RouteDoc("Get the OAuth protected resource metadata for AI agent sign-in (RFC 9728)") { AnswerExample = Example, Codes = ["not_found"] });
+            open.Get(place, Tell, new RouteDoc("Get the OAuth protected resource metadata for AI agent sign-in (RFC 9728)")
+            {
+                AnswerExample = Example,
+                Codes = [ApiError.NotFound],
+            });
     }
 
     /// <summary>What a request without a good token is told in <c>WWW-Authenticate</c>.</summary>
@@ -33,7 +38,7 @@ internal sealed class AgentSignIn(ApiSettings settings)
         : $"Bearer resource_metadata=\"{Root(request)}{WellKnown}{Path}\", scope=\"{settings.AgentScope}\"";
 
     private Task Tell(HttpContext context) => settings.AgentClients.IsEmpty
-        ? ProblemAnswer.Write(context, "not_found", "Sign-in for AI agents is not configured. Give the agent a service account token instead.")
+        ? ProblemAnswer.Write(context, ApiError.NotFound, "Sign-in for AI agents is not configured. Give the agent a service account token instead.")
         : Answer.Json(context, StatusCodes.Status200OK, json =>
         {
             json.WriteStartObject();

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Application.Operations;
+using Cavra.Actors.Wire;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Cavra.Actors.ApiHost.Mcp;
@@ -37,7 +38,7 @@ internal sealed class InnerRequests(IHttpContextAccessor current, EndpointDataSo
         }
         catch (Exception e) when (Outage.Is(e))
         {
-            await ProblemAnswer.Write(inner, "unavailable", "A required service is not responding. Try again shortly.");
+            await ProblemAnswer.Write(inner, ApiError.Unavailable, "A required service is not responding. Try again shortly.");
         }
 
         await inner.Response.BodyWriter.FlushAsync(outer.RequestAborted);
@@ -58,7 +59,8 @@ internal sealed class InnerRequests(IHttpContextAccessor current, EndpointDataSo
         // Also with a person's token: the caller is an agent.
         if (access.IsForPeople)
         {
-            await ProblemAnswer.Write(inner, "person_required", "This action requires a person. An AI agent cannot perform it on a person's behalf.");
+            await ProblemAnswer.Write(inner, ApiError.PersonRequired,
+                "This action requires a person. An AI agent cannot perform it on a person's behalf.");
             return;
         }
 
@@ -68,7 +70,7 @@ internal sealed class InnerRequests(IHttpContextAccessor current, EndpointDataSo
             return;
         }
 
-        await ProblemAnswer.Write(inner, "forbidden", "This action requires one of these roles: " + string.Join(", ", access.AnyOf) + ".");
+        await ProblemAnswer.Write(inner, ApiError.Forbidden, "This action requires one of these roles: " + string.Join(", ", access.AnyOf) + ".");
     }
 
     private static DefaultHttpContext Context(HttpContext outer, RouteEndpoint endpoint, Stream answer)

@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Installation.Runtime;
+using Cavra.Actors.Wire;
 using ModelContextProtocol.Server;
 
 namespace Cavra.Actors.ApiHost.Mcp;
@@ -62,7 +63,7 @@ internal sealed class McpRoutes(ApiSettings settings, AgentSignIn signIn)
             Body = BodyDoc.Foreign,
             BodyExample = """{"jsonrpc":"2.0","id":1,"method":"tools/list"}""",
             AnswerExample = """{"jsonrpc":"2.0","id":1,"result":{"tools":[]}}""",
-            Codes = ["origin_not_allowed"],
+            Codes = [ApiError.OriginNotAllowed],
         });
         route.Add(endpoint =>
         {
@@ -70,7 +71,7 @@ internal sealed class McpRoutes(ApiSettings settings, AgentSignIn signIn)
             // A page elsewhere could speak through a browser on this network (DNS rebinding).
             endpoint.RequestDelegate = context => SocketToken.IsAllowedOrigin(context.Request, settings)
                 ? next(context)
-                : ProblemAnswer.Write(context, "origin_not_allowed",
+                : ProblemAnswer.Write(context, ApiError.OriginNotAllowed,
                     "Browser requests are allowed only from this server's own origin and configured origins.");
         });
     }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.Encodings.Web;
 using System.Text.Json.Nodes;
+using Cavra.Actors.Wire;
 using ModelContextProtocol.Protocol;
 
 namespace Cavra.Actors.ApiHost.Mcp;
@@ -27,7 +28,7 @@ internal static class ToolAnswer
     {
         var text = Text(new JsonObject
         {
-            ["refused"] = "validation_failed",
+            ["refused"] = ApiError.ValidationFailed.Value,
             ["why"] = $"{argument} {problem}",
             ["errors"] = new JsonObject { [argument] = new JsonArray(problem) },
         }.ToJsonString(Readable));
@@ -55,7 +56,7 @@ internal static class ToolAnswer
     /// <summary>A refusal's code and words; null for every other answer, also for arguments that a tool does not take.</summary>
     public static (string Code, string? Why)? RefusalOf(CallToolResult result) =>
         result is { IsError: true, Content: [TextContentBlock { Text: ['{', ..] text }, ..] }
-        && JsonNode.Parse(text) is JsonObject said && said["refused"]?.GetValue<string>() is { } code and not "validation_failed"
+        && JsonNode.Parse(text) is JsonObject said && said["refused"]?.GetValue<string>() is { } code && code != ApiError.ValidationFailed
             ? (code, said["why"]?.GetValue<string>())
             : null;
 

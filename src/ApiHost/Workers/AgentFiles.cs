@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Workers;
 
@@ -16,7 +17,7 @@ internal sealed class AgentFiles(AgentClients clients, SessionFiles files)
         if (await files.Load(client, session, Digest(context), context.RequestAborted) is { } content)
             await Answer.Bytes(context, StatusCodes.Status200OK, "application/octet-stream", content);
         else
-            await ProblemAnswer.Write(context, "not_found", "The run is not assigned to this worker, or the file was not found.");
+            await ProblemAnswer.Write(context, ApiError.NotFound, "The run is not assigned to this worker, or the file was not found.");
     }
 
     /// <summary><c>GET /api/v1/agent/{worker_id}/sessions/{id}/kept-files</c>.</summary>
@@ -45,7 +46,7 @@ internal sealed class AgentFiles(AgentClients clients, SessionFiles files)
         if (size is null) query.Fail<string>("size", "is required and must be the total file size in bytes");
         if (!InputFile.IsDigest(Digest(context))) query.Fail<string>("sha256", "must be a SHA-256 digest in lowercase hex");
         if (!await query.IsGood() || await Own(context) is not var (client, session)) return;
-        if (await FileBody.Read(context, KeptFile.PieceBytes, "file_too_large") is not { } content) return;
+        if (await FileBody.Read(context, KeptFile.PieceBytes, ApiError.FileTooLarge) is not { } content) return;
         var (stand, refusal) = await files.Keep(client, session, new(Digest(context), size!.Value, offset, content), context.RequestAborted);
         if (refusal is not null)
             await ProblemAnswer.Write(context, refusal);

@@ -1,6 +1,7 @@
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Installation.Keys;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Workers;
 
@@ -31,7 +32,7 @@ internal sealed record AgentIdentity : WorkerIdentity
     public async ValueTask<bool> IsOwn(HttpContext context, string? named)
     {
         if (named is null || named == Worker.Value) return true;
-        await ProblemAnswer.Write(context, "worker_mismatch", $"The certificate belongs to worker '{Worker}'.");
+        await ProblemAnswer.Write(context, ApiError.WorkerMismatch, $"The certificate belongs to worker '{Worker}'.");
         return false;
     }
 }

@@ -2,6 +2,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.ApiHost.Workers.Polling;
 using Cavra.Actors.Application.Workers.Frames;
+using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
 
@@ -24,7 +25,7 @@ internal sealed class AgentRoutes(
                 BodyExample = """{"capabilities":["shell"],"network_segment":"local","environments":["dev"],"max_concurrency":4}""",
                 AnswerExample =
                     """{"worker_id":"local-1","state":"idle","heartbeat_interval_s":15,"offline_after_s":45,"lease_ms":5000,"channel":"/ws/agents/local-1"}""",
-                Codes = ["worker_mismatch"],
+                Codes = [ApiError.WorkerMismatch],
             }
         );
         group.Post(
@@ -35,7 +36,7 @@ internal sealed class AgentRoutes(
                 Body = new("HeartbeatRequest", static body => Registrations.Life(body)),
                 BodyExample = """{"current_load":1,"sessions":[{"session_id":1,"assignment_id":"asg-1-1"}]}""",
                 AnswerExample = """{"state":"idle","revoked":[],"may_start":true}""",
-                Codes = ["worker_not_registered", "worker_mismatch"],
+                Codes = [ApiError.WorkerNotRegistered, ApiError.WorkerMismatch],
             }
         );
         group.Post(
@@ -47,7 +48,7 @@ internal sealed class AgentRoutes(
                 BodyExample =
                     """{"session_id":1,"assignment_id":"asg-1-1","step_number":1,"attempt":1,"status":"succeeded","exit_code":0,"execution_ms":12,"idempotency_key":"asg-1-1:1:1"}""",
                 AnswerExample = """{"accepted":true,"duplicate":false}""",
-                Codes = ["stale_assignment", "worker_mismatch", "not_found"],
+                Codes = [ApiError.StaleAssignment, ApiError.WorkerMismatch, ApiError.NotFound],
             }
         );
         group.Post(
@@ -61,13 +62,13 @@ internal sealed class AgentRoutes(
                     """{"leases":[{"lease_id":"asg-1-1/1/1/cred-x","credential_id":"cred-x","ttl_s":300,"source":"local","value":"Li4u"}]}""",
                 Codes =
                 [
-                    "stale_assignment",
-                    "lease_replayed",
-                    "credential_error",
-                    "unknown_credential",
-                    "credential_scope",
-                    "worker_mismatch",
-                    "not_found",
+                    ApiError.StaleAssignment,
+                    ApiError.LeaseReplayed,
+                    ApiError.CredentialError,
+                    ApiError.UnknownCredential,
+                    ApiError.CredentialScope,
+                    ApiError.WorkerMismatch,
+                    ApiError.NotFound,
                 ],
             }
         );
@@ -80,7 +81,7 @@ internal sealed class AgentRoutes(
                 Body = new("LeaseNews", static body => AgentLeases.News(body)),
                 BodyExample =
                     """{"session_id":1,"assignment_id":"asg-1-1","step_number":1,"attempt":1,"notes":[{"lease_id":"asg-1-1/1/1/cred-x","news":"revoked"}]}""",
-                Codes = ["worker_mismatch"],
+                Codes = [ApiError.WorkerMismatch],
             }
         );
         group.Post(
@@ -90,7 +91,7 @@ internal sealed class AgentRoutes(
             {
                 AnswerExample = """{"certificates":["ecdsa-sha2-nistp256-cert-v01@openssh.com AAAA"]}""",
                 Body = new("CertificateRequest", static body => AgentLeases.Login(body)),
-                Codes = ["stale_assignment", "no_such_host", "credential_error", "worker_mismatch", "not_found"],
+                Codes = [ApiError.StaleAssignment, ApiError.NoSuchHost, ApiError.CredentialError, ApiError.WorkerMismatch, ApiError.NotFound],
             }
         );
         group.Get(
@@ -99,7 +100,7 @@ internal sealed class AgentRoutes(
             new RouteDoc("Download an input file for a run assigned to this worker")
             {
                 AnswerType = "application/octet-stream",
-                Codes = ["worker_mismatch", "not_found"],
+                Codes = [ApiError.WorkerMismatch, ApiError.NotFound],
             }
         );
         group.Get(
@@ -108,7 +109,7 @@ internal sealed class AgentRoutes(
             new RouteDoc("Get the maximum size of the run's next artifact")
             {
                 AnswerExample = """{"bytes":1073741824,"limit":"CAVRA_KEPT_FILES__FILE"}""",
-                Codes = ["worker_mismatch", "not_found"],
+                Codes = [ApiError.WorkerMismatch, ApiError.NotFound],
             }
         );
         group.Put(
@@ -123,7 +124,7 @@ internal sealed class AgentRoutes(
                     new("offset", "The offset of this chunk: the 'stored' value from the previous response", false, Field.Integer),
                 ],
                 AnswerExample = """{"stored":1048576,"whole":false}""",
-                Codes = ["worker_mismatch", "not_found", "file_too_large", "files_full", "digest_mismatch"],
+                Codes = [ApiError.WorkerMismatch, ApiError.NotFound, ApiError.FileTooLarge, ApiError.FilesFull, ApiError.DigestMismatch],
             }
         );
         group.Post(
@@ -142,14 +143,14 @@ internal sealed class AgentRoutes(
                     """{"channel":"9f84ad8971184f03a87fa4aa92214903","next":1,"frames":[{"type":"ack","message_id":"m-1","code":null}]}""",
                 Codes =
                 [
-                    "channel_closed",
-                    "worker_not_registered",
-                    "worker_mismatch",
-                    "overloaded",
-                    "malformed_body",
-                    "validation_failed",
-                    "body_too_large",
-                    "unsupported_media_type",
+                    ApiError.ChannelClosed,
+                    ApiError.WorkerNotRegistered,
+                    ApiError.WorkerMismatch,
+                    ApiError.Overloaded,
+                    ApiError.MalformedBody,
+                    ApiError.ValidationFailed,
+                    ApiError.BodyTooLarge,
+                    ApiError.UnsupportedMediaType,
                 ],
             }
         );
@@ -159,12 +160,16 @@ internal sealed class AgentRoutes(
             new RouteDoc(
                 "Drain the worker: finish current runs and accept no new ones"
             )
-            { Answer = typeof(WorkerView), Codes = ["worker_mismatch", "worker_not_registered"] }
+            { Answer = typeof(WorkerView), Codes = [ApiError.WorkerMismatch, ApiError.WorkerNotRegistered] }
         );
         group.Delete(
             "/{worker_id}",
             registrations.Unregister,
-            new RouteDoc("Unregister") { Answer = typeof(WorkerView), Codes = ["worker_mismatch", "worker_has_sessions", "worker_not_registered"] }
+            new RouteDoc("Unregister")
+            {
+                Answer = typeof(WorkerView),
+                Codes = [ApiError.WorkerMismatch, ApiError.WorkerHasSessions, ApiError.WorkerNotRegistered],
+            }
         );
         routes
             .MapGroup("/ws/agents")
@@ -172,7 +177,7 @@ internal sealed class AgentRoutes(
             .Get(
                 "/{worker_id}",
                 sockets.Handle,
-                new RouteDoc("Exchange frames over WebSocket") { Status = 101, Codes = ["worker_mismatch", "worker_not_registered"] }
+                new RouteDoc("Exchange frames over WebSocket") { Status = 101, Codes = [ApiError.WorkerMismatch, ApiError.WorkerNotRegistered] }
             );
     }
 }

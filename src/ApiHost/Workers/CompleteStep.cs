@@ -2,6 +2,7 @@ using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Application.Workers.Frames;
+using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.ApiHost.Workers;
@@ -31,7 +32,7 @@ internal sealed class CompleteStep(AgentClients clients, ApiSettings settings)
         if (!receipt.Accepted)
             await ProblemAnswer.Write(
                 context,
-                receipt.Code ?? "stale_assignment",
+                ApiError.FromWire(receipt.Code ?? ApiError.StaleAssignment),
                 "The result was rejected because the assignment is no longer current."
             );
         else

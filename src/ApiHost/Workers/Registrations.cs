@@ -112,7 +112,7 @@ internal sealed class Registrations(AgentClients clients, ApiSettings settings)
 
     /// <summary>Answers that the worker is not registered.</summary>
     public static Task NotRegistered(HttpContext context) =>
-        ProblemAnswer.Write(context, "worker_not_registered", "Register first: POST /api/v1/agent/register.");
+        ProblemAnswer.Write(context, ApiError.WorkerNotRegistered, "Register first: POST /api/v1/agent/register.");
 
     private async Task Change(HttpContext context, Func<IAgentPort, AgentIdentity, Task<WorkerReply>> change)
     {

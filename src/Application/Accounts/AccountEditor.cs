@@ -2,6 +2,7 @@ using Cavra.Actors.Accounts;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Domain.Accounts;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Accounts;
 
@@ -16,7 +17,7 @@ public sealed class AccountEditor(IAccountStore store, IAccountDirectory directo
 
     private static readonly RegistryWords Words = new(
         "an account", "The account", ServiceAccount.MaxAccounts,
-        ("accounts_full", $"The limit of {ServiceAccount.MaxAccounts} service accounts has been reached."),
+        (ApiError.AccountsFull, $"The limit of {ServiceAccount.MaxAccounts} service accounts has been reached."),
         "Another request is changing the service accounts. Reload them");
 
     /// <summary>Adds an account or replaces what admins set of it; its tokens and whether it is enabled stay.</summary>
@@ -52,7 +53,7 @@ public sealed class AccountEditor(IAccountStore store, IAccountDirectory directo
         {
             var now = Time.GetUtcNow();
             if (a.Tokens.FirstOrDefault(t => t.Id == token) is not { } old) return NoToken(a, token);
-            if (!old.IsLive(now)) return Edit<ServiceAccount>.Refused("token_ended",
+            if (!old.IsLive(now)) return Edit<ServiceAccount>.Refused(ApiError.TokenEnded,
                 $"Token {token} has expired or was revoked. Create a new token.");
             var until = now + overlap;
             var ending = overlap <= TimeSpan.Zero ? Revoked(old, now, by) : old with { ExpiresAt = until < old.ExpiresAt ? until : old.ExpiresAt };
@@ -81,7 +82,8 @@ public sealed class AccountEditor(IAccountStore store, IAccountDirectory directo
     protected override string AuditedName(ServiceAccount item) => ServiceAccount.SubjectPrefix + item.Name;
 
     private static Edit<ServiceAccount> NoToken(ServiceAccount account, string token) =>
-        Edit<ServiceAccount>.Refused("not_found", $"Service account {account.Name} has no token {token}. View the account to list its tokens.");
+        Edit<ServiceAccount>.Refused(ApiError.NotFound,
+            $"Service account {account.Name} has no token {token}. View the account to list its tokens.");
 
     private Edit<ServiceAccount> WithToken(ServiceAccount account, ImmutableArray<AccountToken> tokens, DateTimeOffset expiresAt, Author by)
     {
@@ -89,7 +91,7 @@ public sealed class AccountEditor(IAccountStore store, IAccountDirectory directo
         if (tokens.Count(t => t.IsLive(now)) >= AccountRules.MaxLiveTokens)
         {
             return Edit<ServiceAccount>.Refused(
-                "too_many_tokens",
+                ApiError.TooManyTokens,
                     $"Service account {account.Name} has reached the limit of {AccountRules.MaxLiveTokens} active tokens. Revoke one first.");
         }
 

@@ -78,7 +78,7 @@ public sealed class AccountLimits(IAccountDirectory directory, IAccountStore sto
         return (
             null,
             Refusal
-                .Of("account_budget_used",
+                .Of(ApiError.AccountBudgetUsed,
                     $"Service account {name} has reached its limit of {what} per 24 hours. The next run can start at {free:u}.")
                 .With("free_at", WireTime.Text(free))
         );
@@ -88,7 +88,7 @@ public sealed class AccountLimits(IAccountDirectory directory, IAccountStore sto
     public Task ReturnStart(TenantId tenant, long start) => store.ReturnStart(tenant, start);
 
     // Removed between its token's check and now.
-    private static Refusal Gone(string name) => Refusal.Of("account_disabled", $"Service account {name} was deleted.");
+    private static Refusal Gone(string name) => Refusal.Of(ApiError.AccountDisabled, $"Service account {name} was deleted.");
 
     private static ImmutableArray<string> HostsOf(SessionPlan plan) =>
         [

@@ -5,6 +5,7 @@ using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Approvals;
 
@@ -19,7 +20,8 @@ public sealed class VoteAuthorizer(IGrainFactory grains, AccountLimits accounts)
     {
         var actor = vote.Actor;
         if (accounts.HasSeenTokenFor(actor, run.RequestedBy, run.CreatedAt))
-            return Edit<DecideStep>.Refused("self_approval", $"You created a token for {run.RequestedBy}, so you cannot approve or reject its runs.");
+            return Edit<DecideStep>.Refused(ApiError.SelfApproval,
+                $"You created a token for {run.RequestedBy}, so you cannot approve or reject its runs.");
         if (!actor.Holds(Roles.Admin) || (actor.Holds(Roles.Approver) && vote.ApproverRole != Roles.Admin)) return new(vote);
 
         var grant = await grains.GetGrain<IBreakGlass>(actor.Tenant.Value).ActiveFor(run.TicketId);
@@ -27,16 +29,16 @@ public sealed class VoteAuthorizer(IGrainFactory grains, AccountLimits accounts)
         return actor.Holds(Roles.Approver)
             ? new(vote)
             : Edit<DecideStep>.Refused(
-                "forbidden", $"Admins can approve or reject only during break-glass access, which is not active for {run.TicketId}.");
+                ApiError.Forbidden, $"Admins can approve or reject only during break-glass access, which is not active for {run.TicketId}.");
     }
 
     /// <summary>Returns the error code that a vote by the actor would get, or null if the actor may vote.</summary>
     public async Task<string?> FindObstacleAsync(ApprovalItem item, Actor actor)
     {
         var obstacle = Eligibility.Obstacle(item, actor);
-        var mayBreakGlass = obstacle is "forbidden" or "not_eligible" && actor.Holds(Roles.Admin)
+        var mayBreakGlass = ApiError.IsAnyOf(obstacle, ApiError.Forbidden, ApiError.NotEligible) && actor.Holds(Roles.Admin)
             && !Eligibility.IsRequester(item, actor) && !Eligibility.HasSuppliedValue(item, actor.Subject);
         if (mayBreakGlass && await grains.GetGrain<IBreakGlass>(actor.Tenant.Value).ActiveFor(item.TicketId) is not null) obstacle = null;
-        return obstacle ?? (accounts.HasSeenTokenFor(actor, item.RequestedBy, item.RequestedAt) ? "self_approval" : null);
+        return obstacle ?? (accounts.HasSeenTokenFor(actor, item.RequestedBy, item.RequestedAt) ? ApiError.SelfApproval : null);
     }
 }

@@ -3,6 +3,7 @@ using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Journal;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Assurance;
 
@@ -24,13 +25,13 @@ internal sealed class AssuranceService(IAssuranceStore store, IAssuranceReader r
     public (ImmutableArray<string> Providers, AssuranceReply? No) Eligible(DeliveryOrder order)
     {
         if (connectors.Providers.IsEmpty)
-            return ([], AssuranceReply.No("validation_failed", "connector config is not configured: no connector has assurance: true"));
+            return ([], AssuranceReply.No(ApiError.ValidationFailed, "connector config is not configured: no connector has assurance: true"));
         ImmutableArray<string> eligible = [.. connectors.Providers.Where(p => order.Providers.IsEmpty || order.Providers.Contains(p))];
         return eligible.IsEmpty
             ? (
                 [],
                 AssuranceReply.No(
-                    "validation_failed",
+                    ApiError.ValidationFailed,
                     $"provider {string.Join(", ", order.Providers)} is not configured; configured: {string.Join(", ", connectors.Providers)}"
                 )
             )
@@ -45,7 +46,7 @@ internal sealed class AssuranceService(IAssuranceStore store, IAssuranceReader r
                 : NoSchedule(schedule);
 
     /// <summary>Refuses a drill schedule that is not stored.</summary>
-    public static AssuranceReply NoSchedule(string schedule) => AssuranceReply.No("not_found", $"Drill schedule {schedule} was not found.");
+    public static AssuranceReply NoSchedule(string schedule) => AssuranceReply.No(ApiError.NotFound, $"Drill schedule {schedule} was not found.");
 
     /// <summary>Whether there is a row of some kind about something.</summary>
     public async Task<bool> Any(TenantId tenant, string kind, string field, string value)
@@ -92,7 +93,7 @@ internal sealed class AssuranceService(IAssuranceStore store, IAssuranceReader r
         await store.Add(rows, audit) == AppendOutcome.Unavailable ? Unavailable : null;
 
     /// <summary>What is answered when nobody knows whether something was stored.</summary>
-    public static AssuranceReply Unavailable { get; } = AssuranceReply.No("unavailable", "The record could not be saved. Try again.");
+    public static AssuranceReply Unavailable { get; } = AssuranceReply.No(ApiError.Unavailable, "The record could not be saved. Try again.");
 
     public static AuditEntry Audit(Actor actor, DateTimeOffset now, string action, string about, string? traceId, string? detail = null) =>
         new(now, actor.Subject, actor.Tenant, action, about, "ok", actor.Ip, traceId, detail);

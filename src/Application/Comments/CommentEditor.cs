@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Comments;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Comments;
 
@@ -22,7 +23,7 @@ public sealed class CommentEditor(IRunComments comments, TimeProvider time)
         var entry = author.CreateAuditEntry(comment.CreatedAt, "run.comment", $"{parentKind}:{parent}", comment.CommentId);
         return await comments.Add(comment, entry)
             ? new(comment) { IsNew = true }
-            : Edit<RunComment>.Refused("too_many_comments", $"The limit of {RunComment.MaxOfRun} comments has been reached.");
+            : Edit<RunComment>.Refused(ApiError.TooManyComments, $"The limit of {RunComment.MaxOfRun} comments has been reached.");
     }
 
     /// <summary>Removes the text of the author's own comment. Idempotent.</summary>
@@ -30,9 +31,9 @@ public sealed class CommentEditor(IRunComments comments, TimeProvider time)
         Author author, string parentKind, SessionId parent, string id, CancellationToken cancellationToken)
     {
         var comment = await comments.Find(author.Actor.Tenant, parent, id, cancellationToken);
-        if (comment is null) return Edit<RunComment>.Refused("not_found", "The comment was not found.");
+        if (comment is null) return Edit<RunComment>.Refused(ApiError.NotFound, "The comment was not found.");
         if (comment.Author != author.Actor.Subject)
-            return Edit<RunComment>.Refused("not_author", $"Only {comment.Author} may withdraw this comment.");
+            return Edit<RunComment>.Refused(ApiError.NotAuthor, $"Only {comment.Author} may withdraw this comment.");
         if (comment.WithdrawnAt is not null) return new(comment with { Text = null });
 
         var now = time.GetUtcNow();

@@ -68,7 +68,7 @@ public sealed partial class CredentialEditor(
         {
             var rows = await FindAsync(author.Actor.Tenant, id, scope, cancellationToken);
             var newest = rows.MaxBy(row => row.Version);
-            if (newest is null) return Edit<Credential>.Refused("not_found", "The credential was not found.");
+            if (newest is null) return Edit<Credential>.Refused(ApiError.NotFound, "The credential was not found.");
             if (author.Seen is not null && author.Seen != newest.Version) return CreateConflict(id);
 
             foreach (var row in rows)
@@ -98,7 +98,7 @@ public sealed partial class CredentialEditor(
     }
 
     private static Edit<Credential> CreateConflict(string id) =>
-        Edit<Credential>.Refused("version_conflict", $"Another request changed the credential {id}. Reload it and try again.");
+        Edit<Credential>.Refused(ApiError.VersionConflict, $"Another request changed the credential {id}. Reload it and try again.");
 
     private static SealedName GetSealedName(Credential credential) => SealedName.OfCredential(
         credential.Tenant.Value, credential.CredentialId, WireNames<TargetEnvironment>.Name(credential.Scope), credential.Version);

@@ -38,7 +38,7 @@ public sealed partial class CredentialLeases(
         var permit = await session.Credentials(worker, run);
         var (rows, refusal) = permit.Refusal is { } refused ? ([], refused) : await Rows(worker, run, permit);
         if (refusal is null && !await ledger.Grant(rows))
-            refusal = Refusal.Of("lease_replayed", "the credentials for this attempt were already issued, and are issued only once");
+            refusal = Refusal.Of(ApiError.LeaseReplayed, "the credentials for this attempt were already issued, and are issued only once");
         if (permit.Tenant.Value is not null) await Audit(worker, permit, run, refusal, traceId);
         if (refusal is not null)
         {
@@ -91,11 +91,11 @@ public sealed partial class CredentialLeases(
         {
             // Read anew: since the plan was made the credential may have been removed, or moved to another environment.
             var stored = await store.Find(permit.Tenant, use.Id, CancellationToken.None);
-            if (stored.Count == 0) return ([], Refusal.Of("unknown_credential", $"credential {use.Id} no longer exists"));
+            if (stored.Count == 0) return ([], Refusal.Of(ApiError.UnknownCredential, $"credential {use.Id} no longer exists"));
             if (stored.FirstOrDefault(v => v.Scope == permit.Environment) is not { } known)
             {
                 var environment = WireNames<TargetEnvironment>.Name(permit.Environment);
-                return ([], Refusal.Of("credential_scope", $"credential {use.Id} no longer has a value for {environment}"));
+                return ([], Refusal.Of(ApiError.CredentialScope, $"credential {use.Id} no longer has a value for {environment}"));
             }
 
             var ttl = Math.Clamp(use.TtlSeconds, 1, LongestSeconds);
@@ -132,7 +132,7 @@ public sealed partial class CredentialLeases(
     )
     {
         var granted = new GrantedLeases();
-        var problem = Refusal.Of("stale_assignment", "the run is no longer at this step");
+        var problem = Refusal.Of(ApiError.StaleAssignment, "the run is no longer at this step");
         try
         {
             foreach (var row in rows)
@@ -172,11 +172,11 @@ public sealed partial class CredentialLeases(
         catch (Exception e) when (e is SealedValueException or SecretMemoryException)
         {
             LogStore(e.Message);
-            problem = Refusal.Of("credential_error", e.Message);
+            problem = Refusal.Of(ApiError.CredentialError, e.Message);
         }
         catch (Exception e) when (Outage.Is(e))
         {
-            problem = Refusal.Of("unavailable", "the run is unreachable, so no credentials were issued");
+            problem = Refusal.Of(ApiError.Unavailable, "the run is unreachable, so no credentials were issued");
         }
 
         granted.Dispose();

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Registries;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Hooks;
 
@@ -13,7 +14,7 @@ public sealed class HookEditor(IHookStore store, IHookDirectory directory, HookS
     private const int IdLength = 24;
 
     private static readonly RegistryWords Words = new(
-        "a webhook", "Webhook", Hook.MaxHooks, ("hooks_full", $"The limit of {Hook.MaxHooks} webhooks has been reached."),
+        "a webhook", "Webhook", Hook.MaxHooks, (ApiError.HooksFull, $"The limit of {Hook.MaxHooks} webhooks has been reached."),
         "Another request is changing the webhooks. Reload them");
 
     /// <summary>Adds or replaces a hook. It keeps its address and its secret.</summary>
@@ -48,10 +49,5 @@ public sealed class HookEditor(IHookStore store, IHookDirectory directory, HookS
         return new(new StoredHook(hook, secrets.Store(hook, made))) { Secret = secret is null ? made : null };
     }
 
-    private static Edit<StoredHook> Invalid(string field, string message) => new(null, new()
-    {
-        Code = "validation_failed",
-        Detail = $"{field}: {message}",
-        Errors = ImmutableSortedDictionary<string, ImmutableArray<string>>.Empty.Add(field, [message]),
-    });
+    private static Edit<StoredHook> Invalid(string field, string message) => new(null, FieldRefusal.Create(field, message));
 }

@@ -22,7 +22,7 @@ public sealed class HostEditor(
 
     private static readonly RegistryWords Words = new(
         "a host", "Host", InventoryHost.MaxHosts,
-        ("inventory_full", $"The inventory has reached the limit of {InventoryHost.MaxHosts} hosts."),
+        (ApiError.InventoryFull, $"The inventory has reached the limit of {InventoryHost.MaxHosts} hosts."),
         "Another request is changing the inventory. Reload it");
 
     /// <summary>Adds a host or replaces what people set of it; its source stays.</summary>
@@ -32,7 +32,7 @@ public sealed class HostEditor(
     {
         // An earlier release would log in with the stored key, or lose the field with its next change.
         if (host.Certificate && format is { Level: < FormatLevel.Third })
-            return Edit<InventoryHost>.Refused("cluster_upgrading",
+            return Edit<InventoryHost>.Refused(ApiError.ClusterUpgrading,
                 "certificate: upgrade all servers and workers first. Some still run an earlier release.");
         var next = host with { Source = before?.Source, MissingSince = before?.MissingSince };
         if (Problem(next, inventory) is { } problem) return problem;
@@ -46,7 +46,7 @@ public sealed class HostEditor(
         var behind = inventory.Items.Values.Where(h => h.JumpHost == name).Select(h => h.Name).Order(NaturalOrder.Instance).ToList();
         if (behind.Count == 0) return null;
         var more = behind.Count > 1 ? $" and {behind.Count - 1} more" : "";
-        return Edit<InventoryHost>.Refused("host_in_use", $"Host {name} is the jump host for {behind[0]}{more}.");
+        return Edit<InventoryHost>.Refused(ApiError.HostInUse, $"Host {name} is the jump host for {behind[0]}{more}.");
     });
 
     /// <summary>Imports a file; a dry run only says what would happen.</summary>
@@ -78,7 +78,7 @@ public sealed class HostEditor(
         // Also for the hosts behind it: their way leads through the changed one.
         var touched = after.Values.Where(h => h.Name == host.Name || h.JumpHost == host.Name);
         var way = touched.Select(h => JumpHosts.Problem(h, after)).FirstOrDefault(p => p is not null);
-        return way is null ? CredentialProblem(host, inventory.Tenant) : Edit<InventoryHost>.Refused("jump_host_invalid", way);
+        return way is null ? CredentialProblem(host, inventory.Tenant) : Edit<InventoryHost>.Refused(ApiError.JumpHostInvalid, way);
     }
 
     private Edit<InventoryHost>? CredentialProblem(InventoryHost host, TenantId tenant) =>
@@ -88,11 +88,11 @@ public sealed class HostEditor(
     {
         if (id is null) return null;
         if (!credentials.Of(tenant).TryGetValue(id, out var known))
-            return Edit<InventoryHost>.Refused("unknown_credential", $"Credential {id} was not found.");
+            return Edit<InventoryHost>.Refused(ApiError.UnknownCredential, $"Credential {id} was not found.");
         if (known.Any(c => c.Scope == host.Environment)) return null;
         var scopes = string.Join(", ", known.Select(c => c.Scope.WireName()));
         return Edit<InventoryHost>.Refused(
-            "credential_scope", $"Credential {id} has a value only for {scopes}, but {host.Name} is in {host.Environment.WireName()}.");
+            ApiError.CredentialScope, $"Credential {id} has a value only for {scopes}, but {host.Name} is in {host.Environment.WireName()}.");
     }
 
     private static string DescribeRemoval(InventoryHost host) => HostAuditDetail.Format(host.Address, host, null);

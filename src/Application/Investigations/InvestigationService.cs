@@ -26,7 +26,8 @@ public sealed class InvestigationService(
 
     /// <summary>Returns a refusal if the investigation is closed, or null.</summary>
     public static Refusal? CheckOpen(Investigation investigation) => investigation.ClosedAt is null ? null : Refusal.Of(
-        "investigation_closed", $"{investigation.ClosedBy} closed this investigation. To continue, open a new one for {investigation.TicketId}.");
+        ApiError.InvestigationClosed,
+        $"{investigation.ClosedBy} closed this investigation. To continue, open a new one for {investigation.TicketId}.");
 
     /// <summary>Returns a refusal if a service account may not run commands under the profile, or null.</summary>
     public Refusal? CheckScope(Actor actor, EnvironmentProfile profile) =>
@@ -38,7 +39,7 @@ public sealed class InvestigationService(
         if (format.Level < FormatLevel.Fourth)
         {
             return Edit<Investigation>.Refused(
-                "cluster_upgrading", "Investigations are unavailable until all servers and workers are upgraded; see GET /api/v1/cluster.");
+                ApiError.ClusterUpgrading, "Investigations are unavailable until all servers and workers are upgraded; see GET /api/v1/cluster.");
         }
 
         // If two people open one concurrently, the second attempt joins the winner's.
@@ -49,7 +50,7 @@ public sealed class InvestigationService(
             if (await TryCreateAsync(author, request, cancellationToken) is { } created) return created;
         }
 
-        return Edit<Investigation>.Refused("unavailable", "Another request opened or closed the investigation at the same time. Try again.");
+        return Edit<Investigation>.Refused(ApiError.Unavailable, "Another request opened or closed the investigation at the same time. Try again.");
     }
 
     /// <summary>Adds the actor to the participants.</summary>
@@ -64,7 +65,7 @@ public sealed class InvestigationService(
         var active = runs.Items.Where(s => s.State is not (SessionState.Completed or SessionState.Failed or SessionState.Cancelled))
             .Sum(s => s.Count);
         if (active > 0)
-            return Edit<Investigation>.Refused("commands_running",
+            return Edit<Investigation>.Refused(ApiError.CommandsRunning,
                 $"The investigation has {active} running or waiting command(s). Cancel them or wait for them to finish.");
 
         var entry = CreateAuditEntry(author, "investigation.close", open.Investigation);
@@ -74,7 +75,7 @@ public sealed class InvestigationService(
 
         var current = await investigations.Find(actor.Tenant, id, cancellationToken);
         return current is null
-            ? Edit<Investigation>.Refused("not_found", "The investigation was not found.")
+            ? Edit<Investigation>.Refused(ApiError.NotFound, "The investigation was not found.")
             : new(null, CheckOpen(current.Investigation));
     }
 

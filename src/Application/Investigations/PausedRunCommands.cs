@@ -10,7 +10,7 @@ public static class PausedRunCommands
 {
     /// <summary>Returns a refusal unless the run is paused.</summary>
     public static Refusal? CheckPaused(SessionView run) =>
-        run.State == SessionState.Paused ? null : Refusal.Of("not_paused", "You can run commands only in a paused run.");
+        run.State == SessionState.Paused ? null : Refusal.Of(ApiError.NotPaused, "You can run commands only in a paused run.");
 
     /// <summary>Lists the hosts of the current step, or those of all steps if it has none.</summary>
     public static ImmutableArray<string> ListHosts(SessionView run)

@@ -18,9 +18,9 @@ public sealed class PolicyProposalService(
     IClusterFormat format,
     TimeProvider time)
 {
-    private static readonly Refusal AlreadyDecided = Refusal.Of("proposal_decided", "This proposal has already been accepted or declined.");
+    private static readonly Refusal AlreadyDecided = Refusal.Of(ApiError.ProposalDecided, "This proposal has already been accepted or declined.");
     private static readonly Refusal Outdated =
-        Refusal.Of("policy_changed", "The active policy has changed since this proposal was made. Propose the change again.");
+        Refusal.Of(ApiError.PolicyChanged, "The active policy has changed since this proposal was made. Propose the change again.");
 
     /// <summary>Proposes a policy that differs from the active one.</summary>
     public async Task<Edit<PolicyProposal>> ProposeAsync(Author author, PolicyData proposed, string reason, CancellationToken cancellationToken)
@@ -30,7 +30,7 @@ public sealed class PolicyProposalService(
         if (CheckEditable() is { } refusal) return new(null, refusal);
         var proposal = await proposer.Propose(author.Actor, proposed, reason, author.TraceId, onlyNews: false, cancellationToken);
         return proposal is null
-            ? Edit<PolicyProposal>.Refused("too_many_proposals", $"{PolicyProposal.MaxOpen} proposals are already waiting for an admin.")
+            ? Edit<PolicyProposal>.Refused(ApiError.TooManyProposals, $"{PolicyProposal.MaxOpen} proposals are already waiting for an admin.")
             : new(proposal) { IsNew = true };
     }
 
@@ -56,22 +56,22 @@ public sealed class PolicyProposalService(
 
     private Refusal? CheckAcceptance(Actor actor, PolicyProposal proposal)
     {
-        if (actor.Person == proposal.ProposedFor) return Refusal.Of("self_confirm", "Another admin must accept this proposal.");
+        if (actor.Person == proposal.ProposedFor) return Refusal.Of(ApiError.SelfConfirm, "Another admin must accept this proposal.");
         if (proposal.SourceEditors is { } editors && (editors.Contains(actor.Person) || editors.Contains(actor.Subject)))
         {
             return Refusal.Of(
-                "self_confirm",
+                ApiError.SelfConfirm,
                 $"You created or changed the repository {proposal.GetSourceName()}, so you cannot accept its proposals. "
                     + $"Ask an admin other than {string.Join(", ", editors)}, "
                     + "or propose the same text with `cavra policy propose` and have another admin accept it.");
         }
 
         if (format.Level < FormatLevel.Fourth)
-            return Refusal.Of("cluster_upgrading", "Older servers would ignore this policy. Upgrade them first; see GET /api/v1/cluster.");
+            return Refusal.Of(ApiError.ClusterUpgrading, "Older servers would ignore this policy. Upgrade them first; see GET /api/v1/cluster.");
         return CheckEditable() ?? (proposal.Replaces == policy.Of(actor.Tenant).Revision ? null : Outdated);
     }
 
     private Refusal? CheckEditable() =>
-        policy.File is { } file ? Refusal.Of("policy_in_file",
+        policy.File is { } file ? Refusal.Of(ApiError.PolicyInFile,
             $"This instance reads its policy from {file}. Edit that file to change the policy.") : null;
 }

@@ -28,7 +28,7 @@ public sealed record Edit<T>(T? Item, Refusal? Refusal = null)
     public string? Secret { get; init; }
 
     /// <summary>Nothing was changed.</summary>
-    public static Edit<T> Refused(string code, string detail) => new(null, Refusal.Of(code, detail));
+    public static Edit<T> Refused(ApiError code, string detail) => new(null, Refusal.Of(code, detail));
 
     /// <summary>Nothing was changed, because a field of the request is invalid.</summary>
     public static Edit<T> Invalid(string field, string message) => new(null, FieldRefusal.Create(field, message));

@@ -5,7 +5,7 @@ namespace Cavra.Actors.Application.Registries;
 /// <summary>Creates refusals for invalid request fields.</summary>
 internal static class FieldRefusal
 {
-    public static Refusal Create(string field, string message) => Refusal.Of("validation_failed", $"{field}: {message}") with
+    public static Refusal Create(string field, string message) => Refusal.Of(ApiError.ValidationFailed, $"{field}: {message}") with
     {
         Errors = ImmutableSortedDictionary<string, ImmutableArray<string>>.Empty.Add(field, [message]),
     };

@@ -1,5 +1,6 @@
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Registries;
 
@@ -9,7 +10,7 @@ namespace Cavra.Actors.Application.Registries;
 /// <param name="Most">How many a tenant may have.</param>
 /// <param name="Full">Code and explanation when it has so many.</param>
 /// <param name="Busy">Who is changing them: <c>Another request is changing the inventory. Reload it</c>.</param>
-public sealed record RegistryWords(string A, string The, int Most, (string Code, string Detail) Full, string Busy);
+public sealed record RegistryWords(string A, string The, int Most, (ApiError Code, string Detail) Full, string Busy);
 
 /// <summary>
 /// Changes a tenant's things of one kind: decides on them as they are, and again when another change came first. Each change is one transaction with
@@ -22,7 +23,8 @@ public abstract class RegistryEditor<T>(IRegistryStore<T> store, IRegistryDirect
     // Somebody else wins each time: with so many changes at once a person should look first.
     private const int MostTries = 10;
 
-    private readonly Edit<T> _missing = Edit<T>.Refused("not_found", $"The {words.A.Split(' ')[1]} was not found, or you do not have access to it.");
+    private readonly Edit<T> _missing = Edit<T>.Refused(ApiError.NotFound,
+        $"The {words.A.Split(' ')[1]} was not found, or you do not have access to it.");
 
     /// <summary>The clock that changes are dated by.</summary>
     protected TimeProvider Time => time;
@@ -71,11 +73,11 @@ public abstract class RegistryEditor<T>(IRegistryStore<T> store, IRegistryDirect
             return edit;
         }
 
-        return Edit<T>.Refused("version_conflict", $"{words.Busy} and try again.");
+        return Edit<T>.Refused(ApiError.VersionConflict, $"{words.Busy} and try again.");
     }
 
     private Edit<T>? Conflict(string name, T? before, Author by) => by.Seen is { } seen && seen != (before?.Version ?? 0)
-        ? Edit<T>.Refused("version_conflict", WhyConflict(name, before, seen))
+        ? Edit<T>.Refused(ApiError.VersionConflict, WhyConflict(name, before, seen))
         : null;
 
     private (RegistryChange<T>?, Edit<T>) Save(T? before, Edit<T> edit, Registry<T> registry, Author by, Func<T, AuditEntry> audit)

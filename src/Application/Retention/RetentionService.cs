@@ -44,14 +44,14 @@ public sealed class RetentionService(IRetentionStore store, IEvidenceReader evid
     {
         // A ticket can be held before its first run. An unknown run number is a mistake, and must not look like a hold.
         if (run is not null && await evidence.Head(author.Actor.Tenant, new(run.Value), cancellationToken) is null)
-            return Edit<RetentionHold>.Refused("not_found", $"Run {run} was not found.");
+            return Edit<RetentionHold>.Refused(ApiError.NotFound, $"Run {run} was not found.");
 
         var now = time.GetUtcNow();
         var (kind, subject) = run is { } number ? (HoldKind.Run, number.ToString(CultureInfo.InvariantCulture)) : (HoldKind.Ticket, ticket!);
         var hold = new RetentionHold(kind, subject, reason, author.Actor.Subject, now);
         return await store.Hold(hold, author.CreateAuditEntry(now, "retention.hold", GetHoldId(hold), reason))
             ? new(hold) { IsNew = true }
-            : Edit<RetentionHold>.Refused("already_held", $"There is already a hold on {GetHoldId(hold)}.");
+            : Edit<RetentionHold>.Refused(ApiError.AlreadyHeld, $"There is already a hold on {GetHoldId(hold)}.");
     }
 
     /// <summary>Lifts a legal hold.</summary>
@@ -60,7 +60,7 @@ public sealed class RetentionService(IRetentionStore store, IEvidenceReader evid
         var hold = (await store.Holds(author.Actor.Tenant, cancellationToken)).FirstOrDefault(h => GetHoldId(h) == id);
         var isLifted = hold is not null
             && await store.Lift(hold.Kind, hold.Subject, author.CreateAuditEntry(time.GetUtcNow(), "retention.lift", id, hold.Reason));
-        return isLifted ? new(hold) : Edit<RetentionHold>.Refused("not_found", "The hold was not found.");
+        return isLifted ? new(hold) : Edit<RetentionHold>.Refused(ApiError.NotFound, "The hold was not found.");
     }
 
     private async Task<RetentionPlanView> PlanEnvironmentAsync(

@@ -7,7 +7,7 @@ namespace Cavra.Actors.Application.Runbooks;
 /// <summary>Stores proposed runbooks, and the admins' decisions on them.</summary>
 public sealed class RunbookProposalService(IGrainFactory grains, IRunbookProposals proposals, TimeProvider time)
 {
-    private static readonly Refusal AlreadyDecided = Refusal.Of("proposal_decided", "This proposal has already been accepted or declined.");
+    private static readonly Refusal AlreadyDecided = Refusal.Of(ApiError.ProposalDecided, "This proposal has already been accepted or declined.");
 
     /// <summary>Stores a validated proposal.</summary>
     public async Task<Edit<RunbookProposal>> ProposeAsync(Author author, RunbookProposal request)
@@ -16,7 +16,7 @@ public sealed class RunbookProposalService(IGrainFactory grains, IRunbookProposa
         var proposal = request with { ProposedBy = author.Actor.Subject, ProposedAt = now };
         return await proposals.Add(proposal, author.CreateAuditEntry(now, "runbook.propose", proposal.RunbookId, proposal.ProposalId))
             ? new(proposal) { IsNew = true }
-            : Edit<RunbookProposal>.Refused("too_many_proposals", $"{RunbookProposal.MaxOpen} proposals are already waiting for an admin.");
+            : Edit<RunbookProposal>.Refused(ApiError.TooManyProposals, $"{RunbookProposal.MaxOpen} proposals are already waiting for an admin.");
     }
 
     /// <summary>Accepts or declines an open proposal. Accepting it stores the runbook as a new version.</summary>
@@ -47,7 +47,7 @@ public sealed class RunbookProposalService(IGrainFactory grains, IRunbookProposa
         if (reply.Problems is [var problem, ..]) return Edit<RunbookProposal>.Invalid("source", $"line {problem.Line}: {problem.Message}");
 
         var current = await proposals.Find(author.Actor.Tenant, proposal.ProposalId, cancellationToken);
-        if (current is null) return Edit<RunbookProposal>.Refused("not_found", "The proposal was not found.");
+        if (current is null) return Edit<RunbookProposal>.Refused(ApiError.NotFound, "The proposal was not found.");
         if (reply.Refusal is null) return new(current);
         return new(null, current.State == ProposalState.Open ? reply.Refusal : AlreadyDecided);
     }

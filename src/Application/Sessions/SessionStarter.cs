@@ -64,13 +64,13 @@ public sealed class SessionStarter(IGrainFactory grains, ISessionIds ids, IIdemp
     /// </summary>
     public static async ValueTask<string?> BreakGlassFor(IGrainFactory grains, PlanRequest request, PlanReply planned) =>
         planned is { Plan: not null, Problems.Length: > 0 }
-        && planned.Problems.All(p => p.Code == "quorum_unsatisfiable" && p.Extra.ContainsKey("quorum"))
+        && planned.Problems.All(p => p.Code == ApiError.QuorumUnsatisfiable && p.Extra.ContainsKey("quorum"))
             ? await grains.GetGrain<IBreakGlass>(request.Actor.Tenant.Value).ActiveFor(request.TicketId)
             : null;
 
     /// <summary>Why a plan may not run below a paused run, which keeps what it acts on until somebody answers it; null when it only looks.</summary>
     public static Refusal? Changes(SessionPlan plan) => SessionTargets.Any(plan)
-        ? Refusal.Of("changes_held_targets",
+        ? Refusal.Of(ApiError.ChangesHeldTargets,
             "The paused run has locked these hosts. Only read-only commands can run on them until the run is resumed or ended.")
         : null;
 

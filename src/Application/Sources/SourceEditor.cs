@@ -4,6 +4,7 @@ using Cavra.Actors.Credentials;
 using Cavra.Actors.Domain.Sources;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Sources;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Sources;
 
@@ -16,13 +17,13 @@ public sealed class SourceEditor(
 
     private static readonly RegistryWords Words = new(
         "a repository", "Repository", RunbookSource.MaxSources,
-        ("sources_full", $"The limit of {RunbookSource.MaxSources} repositories has been reached."),
+        (ApiError.SourcesFull, $"The limit of {RunbookSource.MaxSources} repositories has been reached."),
         "Another request is changing the repositories. Reload them");
 
     /// <summary>Adds or replaces a source. It keeps the address that pushes call.</summary>
     public Task<Edit<RunbookSource>> Put(RunbookSource asked, Author by) => Put(asked.Name, by, SourceChange.PutAction, (before, registry) =>
         asked.Credential is { } id && !credentials.Of(registry.Tenant).ContainsKey(id)
-            ? Edit<RunbookSource>.Refused("unknown_credential", $"Credential {id} was not found.")
+            ? Edit<RunbookSource>.Refused(ApiError.UnknownCredential, $"Credential {id} was not found.")
             : new(asked with { PushId = before?.PushId ?? RandomNumberGenerator.GetHexString(PushIdBytes, lowercase: true) }),
         (before, after) => SourceChange.Describe(before, after, by.Actor.Owner));
 

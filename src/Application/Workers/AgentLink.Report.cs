@@ -1,6 +1,7 @@
 using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Application.Workers;
@@ -33,7 +34,7 @@ public sealed partial class AgentLink
             try
             {
                 var receipts = await _client.Report(session, batch);
-                if (!receipts.Any(r => r.Code is "unavailable" or "overloaded")) return receipts;
+                if (!receipts.Any(r => ApiError.IsAnyOf(r.Code, ApiError.Unavailable, ApiError.Overloaded))) return receipts;
             }
             catch (Exception e) when (Outage.Is(e))
             {

@@ -4,6 +4,7 @@ using Cavra.Actors.Application.Workers.Frames;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
 using Microsoft.Extensions.Logging;
@@ -147,7 +148,7 @@ public sealed partial class AgentLink : IAgentChannel, IDisposable
     {
         Interlocked.Increment(ref _faults);
         Refused(Worker.Value, fault.ToString());
-        Queue(new AckFrame { MessageId = messageId, Code = "malformed_frame", Path = fault.Path, Expected = fault.Expected });
+        Queue(new AckFrame { MessageId = messageId, Code = ApiError.MalformedFrame, Path = fault.Path, Expected = fault.Expected });
     }
 
     /// <inheritdoc/>
@@ -178,7 +179,7 @@ public sealed partial class AgentLink : IAgentChannel, IDisposable
             {
                 // A cancelled call too: if the pump ended while the channel lives, nothing would report this session's frames any more.
                 ReportFailed(e, Worker.Value, session.Value);
-                foreach (var frame in batch) Queue(new AckFrame { MessageId = frame.MessageId, Code = "internal_error" });
+                foreach (var frame in batch) Queue(new AckFrame { MessageId = frame.MessageId, Code = ApiError.InternalError });
             }
             finally
             {
@@ -222,7 +223,7 @@ public sealed partial class AgentLink : IAgentChannel, IDisposable
             }
             else
             {
-                Queue(new AckFrame { MessageId = batch[i].MessageId, Code = receipts[i].Code ?? "stale_assignment" });
+                Queue(new AckFrame { MessageId = batch[i].MessageId, Code = receipts[i].Code ?? ApiError.StaleAssignment });
             }
         }
 

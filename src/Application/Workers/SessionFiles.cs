@@ -17,7 +17,7 @@ public sealed class SessionFiles(IInputFileStore given, IKeptFileStore kept, Kep
     /// <summary>Bytes that the next kept file may have, and the setting that says so.</summary>
     public async Task<(long Bytes, string Limit, Refusal? Refusal)> Room(AgentClient client, SessionId session, CancellationToken cancellationToken)
     {
-        if (await client.TenantOfKept(session) is not { } tenant) return (0, "", Refusal.Of("not_found", NotIts));
+        if (await client.TenantOfKept(session) is not { } tenant) return (0, "", Refusal.Of(ApiError.NotFound, NotIts));
         var (run, all) = await kept.Used(tenant, session, cancellationToken);
         var (bytes, variable) = settings.Room(run, all);
         return (bytes, variable, null);
@@ -33,14 +33,15 @@ public sealed class SessionFiles(IInputFileStore given, IKeptFileStore kept, Kep
         if (!piece.Content.IsEmpty)
             return await kept.Add(session, piece.Sha256, client.Worker, piece.Offset, piece.Content, cancellationToken) is { } added
                 ? (added, null)
-                : (null, Refusal.Of("not_found", "The worker has not started an upload for this file."));
-        if (await client.TenantOfKept(session) is not { } tenant) return (null, Refusal.Of("not_found", NotIts));
+                : (null, Refusal.Of(ApiError.NotFound, "The worker has not started an upload for this file."));
+        if (await client.TenantOfKept(session) is not { } tenant) return (null, Refusal.Of(ApiError.NotFound, NotIts));
         var file = new KeptFileId(tenant, session, piece.Sha256);
         if (await kept.Begin(file, piece.Size, client.Worker, settings.Limits, cancellationToken) is not { } stand)
-            return (null, Refusal.Of("files_full", $"There is not enough storage for an artifact of {piece.Size} bytes."));
+            return (null, Refusal.Of(ApiError.FilesFull, $"There is not enough storage for an artifact of {piece.Size} bytes."));
         if (stand.IsWhole || stand.Stored < piece.Size) return (stand, null);
         return await kept.Finish(file, cancellationToken)
             ? (stand with { IsWhole = true }, null)
-            : (null, Refusal.Of("digest_mismatch", "The uploaded content does not match the declared file and was discarded. Upload it again."));
+            : (null, Refusal.Of(ApiError.DigestMismatch,
+                "The uploaded content does not match the declared file and was discarded. Upload it again."));
     }
 }

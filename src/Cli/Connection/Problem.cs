@@ -1,5 +1,6 @@
 using System.Net;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Connection;
 
@@ -41,35 +42,40 @@ internal static class Problem
     // The API away or without its database, a proxy that finds it away, or the same request on its way already.
     private static bool HasNoVerdict(HttpStatusCode status, string code) =>
         status is HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout
-        || code == "idempotency_in_progress";
+        || code == ApiError.IdempotencyInProgress;
 
     private static string? Advice(HttpStatusCode status, string code, JsonElement problem) =>
         code switch
         {
-            "unauthorized" =>
+            _ when code == ApiError.Unauthorized =>
                 $"The token is missing, expired or from another instance. Set --token or CAVRA_TOKEN, or start `{ThisCommand.Name} up` and use --as "
                     + "NAME.",
-            "forbidden" => "Use a token with the required role. In development, try --as operator, approver, admin or auditor.",
-            "ticket_busy" => $"To see the ticket's active run: {ThisCommand.Name} run show {problem.Text("session_id")}",
-            "runbook_not_derivable" => $"Specify a runbook: {ThisCommand.Name} run start RUNBOOK --ticket ... (see {ThisCommand.Name} runbook list)",
-            "runbook_not_found" => $"To see the available runbooks: {ThisCommand.Name} runbook list",
-            "self_approval" when problem.Text("detail").Contains("answer", StringComparison.Ordinal) => null,
-            "self_approval" => "Someone other than the requester must approve or reject this step.",
-            "no_question" => $"To see the open question and the command that answers it, run: {ThisCommand.Name} run show ID",
-            "account_scope" or "account_budget_used" =>
+            _ when code == ApiError.Forbidden =>
+                "Use a token with the required role. In development, try --as operator, approver, admin or auditor.",
+            _ when code == ApiError.TicketBusy => $"To see the ticket's active run: {ThisCommand.Name} run show {problem.Text("session_id")}",
+            _ when code == ApiError.RunbookNotDerivable =>
+                $"Specify a runbook: {ThisCommand.Name} run start RUNBOOK --ticket ... (see {ThisCommand.Name} runbook list)",
+            _ when code == ApiError.RunbookNotFound => $"To see the available runbooks: {ThisCommand.Name} runbook list",
+            _ when code == ApiError.SelfApproval && problem.Text("detail").Contains("answer", StringComparison.Ordinal) => null,
+            _ when code == ApiError.SelfApproval => "Someone other than the requester must approve or reject this step.",
+            _ when code == ApiError.NoQuestion => $"To see the open question and the command that answers it, run: {ThisCommand.Name} run show ID",
+            _ when ApiError.IsAnyOf(code, ApiError.AccountScope, ApiError.AccountBudgetUsed) =>
                 $"To see the account's limits, which an admin can change: {ThisCommand.Name} account show NAME",
-            "person_required" => "Use your personal token instead of a service account token.",
-            "too_many_tokens" =>
+            _ when code == ApiError.PersonRequired => "Use your personal token instead of a service account token.",
+            _ when code == ApiError.TooManyTokens =>
                 $"List the tokens with {ThisCommand.Name} account show NAME, then revoke one with {ThisCommand.Name} account token revoke NAME "
                     + "TOKEN.",
-            "already_decided" => $"Decided by {problem.Text("decided_by")} at {problem.Time("decided_at")}.",
-            "approval_expired" => $"The approval expired and was replaced by {problem.Text("successor")}. To see it: {ThisCommand.Name} approvals",
-            "not_awaiting_approval" => $"To see pending approvals: {ThisCommand.Name} approvals",
-            "not_paused" => $"This action requires a paused run. To check the run's state: {ThisCommand.Name} run show ID",
-            "rate_limited" or "unavailable" => "Try again in a few seconds.",
-            "digest_mismatch" => $"The step has changed since you reviewed it. Review it with {ThisCommand.Name} run show ID, then try again.",
+            _ when code == ApiError.AlreadyDecided => $"Decided by {problem.Text("decided_by")} at {problem.Time("decided_at")}.",
+            _ when code == ApiError.ApprovalExpired =>
+                $"The approval expired and was replaced by {problem.Text("successor")}. To see it: {ThisCommand.Name} approvals",
+            _ when code == ApiError.NotAwaitingApproval => $"To see pending approvals: {ThisCommand.Name} approvals",
+            _ when code == ApiError.NotPaused => $"This action requires a paused run. To check the run's state: {ThisCommand.Name} run show ID",
+            _ when ApiError.IsAnyOf(code, ApiError.RateLimited, ApiError.Unavailable) => "Try again in a few seconds.",
+            _ when code == ApiError.DigestMismatch =>
+                $"The step has changed since you reviewed it. Review it with {ThisCommand.Name} run show ID, then try again.",
             // Other codes say themselves what is not there.
-            "not_found" when status == HttpStatusCode.NotFound => "Check the ID, and that your token belongs to the right tenant.",
+            _ when code == ApiError.NotFound && status == HttpStatusCode.NotFound =>
+                "Check the ID, and that your token belongs to the right tenant.",
             _ => null,
         };
 

@@ -1,6 +1,7 @@
 using Cavra.Actors.Cli.Approvals;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
@@ -46,10 +47,10 @@ internal static class RunbookOutlook
     private static IEnumerable<string> Said(JsonElement plan)
     {
         var problems = plan.Items("problems").Where(p => p.ValueKind == JsonValueKind.Object).ToList();
-        if (problems.Exists(p => p.Text("code") == "environment_not_allowed"))
+        if (problems.Exists(p => p.Text("code") == ApiError.EnvironmentNotAllowed))
             return [];
-        if (problems.Find(p => p.Text("code") != "quorum_unsatisfiable") is { ValueKind: JsonValueKind.Object } problem)
-            return [$"{(problem.Text("code") == "inputs_invalid" ? "depends on inputs" : "denied")}: {problem.Text("detail")}"];
+        if (problems.Find(p => p.Text("code") != ApiError.QuorumUnsatisfiable) is { ValueKind: JsonValueKind.Object } problem)
+            return [$"{(problem.Text("code") == ApiError.InputsInvalid ? "depends on inputs" : "denied")}: {problem.Text("detail")}"];
         var asked = plan.Items("steps").Where(s => s.Text("gate.quorum").Length > 0 && !s.IsTrue("gate.automatic")).ToList();
         if (asked.Count == 0)
             return ["no approval required"];

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
@@ -56,7 +57,7 @@ internal sealed class StaleRunbooks(ApiCall call)
             var all = await WholeList.Read(call, "/api/v1/credentials?limit=200");
             return [.. all.Items("items").Select(c => c.Text("credential_id"))];
         }
-        catch (CliFailureException e) when (e.Code == "forbidden")
+        catch (CliFailureException e) when (e.Code == ApiError.Forbidden)
         {
             call.Printer.Remark("credentials were not checked, because that requires the operator, admin or auditor role");
             return null;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;
 
@@ -81,7 +82,7 @@ internal sealed class RunRequest
         {
             return await call.Api.PostAsync(path, json => write(json, profile), key, call.Stop);
         }
-        catch (CliFailureException e) when (profile is null && e.Code == "environment_profile_not_derivable")
+        catch (CliFailureException e) when (profile is null && e.Code == ApiError.EnvironmentProfileNotDerivable)
         {
             return await call.Api.PostAsync(path, json => write(json, DevFlex), key, call.Stop);
         }

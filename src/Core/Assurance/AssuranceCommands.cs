@@ -107,5 +107,5 @@ public sealed record Acknowledge(
 public sealed record AssuranceReply(string? Json, Refusal? Refusal = null, bool Replayed = false)
 {
     /// <summary>A refusal.</summary>
-    public static AssuranceReply No(string code, string detail) => new(null, Refusal.Of(code, detail));
+    public static AssuranceReply No(ApiError code, string detail) => new(null, Refusal.Of(code, detail));
 }

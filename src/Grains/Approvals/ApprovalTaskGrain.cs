@@ -56,7 +56,7 @@ internal sealed partial class ApprovalTaskGrain(IApprovalStore store, IAuditLog 
     public async Task<ApprovalReply> Vote(ApprovalBallot ballot)
     {
         var refusal = await Execute(now => new ApprovalCommand.Vote(ballot, now), ballot.Actor, ballot.TraceId);
-        if (refusal is not null && refusal.Code != Unavailable)
+        if (refusal is not null && refusal.Code != ApiError.Unavailable)
         {
             var row = new AuditEntry(
                 time.GetUtcNow(),
@@ -89,8 +89,6 @@ internal sealed partial class ApprovalTaskGrain(IApprovalStore store, IAuditLog 
         await OnTimer();
     }
 
-    private const string Unavailable = "unavailable";
-
     private async Task<Refusal?> Execute(Func<DateTimeOffset, ApprovalCommand> command, Actor actor, string? traceId)
     {
         var (outcome, refusal) = await TryCarry(command, actor, traceId);
@@ -102,7 +100,7 @@ internal sealed partial class ApprovalTaskGrain(IApprovalStore store, IAuditLog 
         // What the row says now is not known here: the next activation reads it.
         LogSaveFailed(_id, outcome);
         DeactivateOnIdle();
-        return Refusal.Of(Unavailable, "Could not save the approval. Try again.");
+        return Refusal.Of(ApiError.Unavailable, "Could not save the approval. Try again.");
     }
 
     private async Task<bool> Reload()

@@ -3,6 +3,7 @@ using Cavra.Actors.Application.Assurance;
 using Cavra.Actors.Assurance;
 using Cavra.Actors.Grains.Assurance.Workers;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Grains.Assurance;
 
@@ -20,7 +21,7 @@ internal static class Acknowledgements
         foreach (var schedule in said.Select(a => a.About).Distinct(StringComparer.Ordinal))
         {
             if (await assurance.WithoutSchedule(actor.Tenant, schedule) is not null)
-                return AssuranceReply.No("not_found", "Schedule not found.");
+                return AssuranceReply.No(ApiError.NotFound, "Schedule not found.");
         }
 
         return await Keep(assurance, actor, AssuranceNames.NotificationAck, said, bulk, traceId);
@@ -32,7 +33,7 @@ internal static class Acknowledgements
             || WorkerHealthRules.Judge(await HealthFacts.Of(assurance, actor.Tenant), new(), assurance.Now()).HealthId == said.About;
         return known
             ? await Keep(assurance, actor, AssuranceNames.HealthAlertAck, [said], bulk: false, traceId)
-            : AssuranceReply.No("not_found", "Health state not found.");
+            : AssuranceReply.No(ApiError.NotFound, "Health state not found.");
     }
 
     public static async Task<AssuranceReply> Retry(AssuranceService assurance, IGrainFactory grains, Actor actor, Acknowledge said, string? traceId)
@@ -45,18 +46,19 @@ internal static class Acknowledgements
             CancellationToken.None
         );
         if (page.Rows is not [var row])
-            return AssuranceReply.No("not_found", "Retry plan not found.");
+            return AssuranceReply.No(ApiError.NotFound, "Retry plan not found.");
         var plan = EvidenceRows.Document<RetryPlan>(AssuranceNames.RetryPlan, row);
         var named = plan
             .RetryDecisions.Where(d => (said.DeliveryId ?? d.DeliveryId) == d.DeliveryId && (said.AuditId ?? d.AuditId) == d.AuditId)
             .ToArray();
         if (named.Length == 0 && (said.DeliveryId ?? said.AuditId) is { } id)
-            return AssuranceReply.No("not_found", $"The retry plan does not include {id}.");
+            return AssuranceReply.No(ApiError.NotFound, $"The retry plan does not include {id}.");
         named = [.. named.Where(d => d.Provider == said.Provider)];
-        if (named.Length == 0) return AssuranceReply.No("not_found", $"The retry plan does not include any deliveries to {said.Provider}.");
+        if (named.Length == 0) return AssuranceReply.No(ApiError.NotFound, $"The retry plan does not include any deliveries to {said.Provider}.");
 
         if (said.State == AssuranceNames.Accepted && !await AnyRetryIsDue(assurance, actor.Tenant, named))
-            return AssuranceReply.No("retry_plan_outdated", "These deliveries were retried after the plan was created. Create a new retry plan.");
+            return AssuranceReply.No(ApiError.RetryPlanOutdated,
+                "These deliveries were retried after the plan was created. Create a new retry plan.");
 
         // What was said first, then what follows from it: an acceptance without its evidence must not be.
         var reply = await Keep(assurance, actor, AssuranceNames.RetryAck, [said], bulk: false, traceId);

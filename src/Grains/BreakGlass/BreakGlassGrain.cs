@@ -123,7 +123,7 @@ internal sealed partial class BreakGlassGrain(IBreakGlassStore store, IAuditLog 
             // What the row says now is not known here: the next activation reads it.
             LogNotSaved(id, outcome);
             DeactivateOnIdle();
-            return new(null, Refusal.Of("unavailable", "Could not save the break-glass request. Try again."));
+            return new(null, Refusal.Of(ApiError.Unavailable, "Could not save the break-glass request. Try again."));
         }
 
         Keep(after, version);

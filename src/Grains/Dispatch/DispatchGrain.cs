@@ -61,7 +61,7 @@ internal sealed partial class DispatchGrain(TimeProvider time, WorkerTiming timi
         }
 
         if (!_queue.TryGet(request.Session, out _) && _queue.IsFull)
-            return new(null, default, _queue.Count, Refusal.Of("queue_full", "Too many runs are queued for a worker. Try again later."));
+            return new(null, default, _queue.Count, Refusal.Of(ApiError.QueueFull, "Too many runs are queued for a worker. Try again later."));
         _queue.Remove(request.Session);
         var needs = new SessionNeeds(request);
         if (_queue.Count > 0)

@@ -98,7 +98,8 @@ internal sealed partial class HookReceiverGrain(
     }
 
     /// <summary>Whether a refusal says nothing about the run: the cluster has no room for it now.</summary>
-    private static bool MayPass(DeliveredAlert alert) => alert is { Outcome: AlertOutcome.Refused, Code: "unavailable" or "overloaded" };
+    private static bool MayPass(DeliveredAlert alert) =>
+        alert.Outcome == AlertOutcome.Refused && ApiError.IsAnyOf(alert.Code, ApiError.Unavailable, ApiError.Overloaded);
 
     private async Task<DeliveredAlert> Start(
         ReceivedAlerts received, RoutedAlert alert, AlertRuns runs, DeliveredAlert record, DateTimeOffset now)

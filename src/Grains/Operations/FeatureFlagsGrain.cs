@@ -30,7 +30,7 @@ internal sealed class FeatureFlagsGrain(IFeatureFlagStore store, FeatureFlagDefa
         if (!defaults.Values.ContainsKey(name))
             return new FeatureFlagReply(
                 null,
-                Refusal.Of("not_found", $"Unknown feature flag {name}. Available flags: {string.Join(", ", defaults.Values.Keys)}.")
+                Refusal.Of(ApiError.NotFound, $"Unknown feature flag {name}. Available flags: {string.Join(", ", defaults.Values.Keys)}.")
             );
         var now = time.GetUtcNow();
         var row = new FeatureFlagRow(name, global ? null : actor.Tenant, enabled, actor.Subject, now);
@@ -44,7 +44,7 @@ internal sealed class FeatureFlagsGrain(IFeatureFlagStore store, FeatureFlagDefa
             DeactivateOnIdle();
             return new FeatureFlagReply(
                 null,
-                Refusal.Of("unavailable", "The database did not confirm the change, so it may not have been saved. Try again.")
+                Refusal.Of(ApiError.Unavailable, "The database did not confirm the change, so it may not have been saved. Try again.")
             );
         }
 

@@ -17,7 +17,7 @@ internal static class DraftRunbook
         if (loaded.Runbook is not { } runbook)
         {
             refusal = Refusal.Of(
-                "validation_failed",
+                ApiError.ValidationFailed,
                 $"The draft is not a valid runbook: {string.Join("; ", loaded.Problems.Take(3).Select(p => p.Message))}"
             );
             return null;

@@ -41,7 +41,7 @@ internal sealed partial class RunbookCatalogGrain
             return new(
                 [],
                 Refusal.Of(
-                    "runbook_used",
+                    ApiError.RunbookUsed,
                     $"Runbook {id} cannot be deleted because runs refer to it. Archive it with `cavra runbook "
                         + "retire` to hide it and prevent new runs.")
             );
@@ -50,7 +50,8 @@ internal sealed partial class RunbookCatalogGrain
             // What is stored is read again.
             DeactivateOnIdle();
             return new(
-                [], Refusal.Of("unavailable", "The database did not confirm the change. Check whether it was saved, and try again if it was not."));
+                [], Refusal.Of(ApiError.Unavailable,
+                    "The database did not confirm the change. Check whether it was saved, and try again if it was not."));
         }
 
         _retired = retirement is null ? _retired.Remove(id) : _retired.SetItem(id, retirement);
@@ -60,7 +61,7 @@ internal sealed partial class RunbookCatalogGrain
 
     private static Refusal IsRetired(string id, RunbookRetirement retirement) =>
         Refusal.Of(
-            "runbook_retired",
+            ApiError.RunbookRetired,
             $"{retirement.Tell(id)} Use a different runbook, or ask an admin to restore it."
         );
 }

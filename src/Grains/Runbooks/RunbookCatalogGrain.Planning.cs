@@ -4,7 +4,6 @@ using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Policy.Requirements;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Runbooks;
-using Cavra.Actors.Runbooks.Expressions;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Wire;
 
@@ -31,7 +30,7 @@ internal sealed partial class RunbookCatalogGrain
     private async Task<CompiledPlan> CompileAsync(CompileRequest wanted, PlanRequest request, PlanCache? cache)
     {
         var compiled = await (cache?.GetOrCompileAsync(wanted, RunCompilerAsync) ?? RunCompilerAsync(wanted));
-        if (request.Shadow || compiled.Plan is null || compiled.Problems.Any(p => p.Code == EvaluationBudget.ErrorCode)) return compiled;
+        if (request.Shadow || compiled.Plan is null || compiled.Problems.Any(p => p.Code == ApiError.ConditionTooCostly)) return compiled;
         if (judge is not null)
         {
             wanted = wanted with { Opinions = await SecondOpinions.Ask(judge, compiled.Plan, CancellationToken.None) };

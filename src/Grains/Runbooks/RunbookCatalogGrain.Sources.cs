@@ -49,9 +49,9 @@ internal sealed partial class RunbookCatalogGrain
                 return new([], null) { Stored = [.. after.Stored.Select(d => d.RunbookId)], Retired = gone };
             case AppendOutcome.Conflict:
                 DeactivateOnIdle();
-                return new([], Refusal.Of("version_conflict", "Someone else saved one of the runbooks at the same time."));
+                return new([], Refusal.Of(ApiError.VersionConflict, "Someone else saved one of the runbooks at the same time."));
             default:
-                return new([], Refusal.Of("unavailable", "Could not save the runbooks to the database. Nothing was changed."));
+                return new([], Refusal.Of(ApiError.Unavailable, "Could not save the runbooks to the database. Nothing was changed."));
         }
     }
 
@@ -59,7 +59,7 @@ internal sealed partial class RunbookCatalogGrain
     private Refusal? Follows(RunbookDocument? current) =>
         current?.Origin is { } origin && sources?.Of(Tenant).ContainsKey(origin.Source) == true
             ? Refusal.Of(
-                "runbook_follows_source",
+                ApiError.RunbookFollowsSource,
                 $"{current.RunbookId} is synced from {origin.Path} in repository {origin.Source}. Edit it there and commit the change.")
             : null;
 

@@ -45,7 +45,7 @@ internal sealed partial class RunbookCatalogGrain(
     ISourceDirectory? sources = null
 ) : Grain, IRunbookCatalog
 {
-    private static readonly ImmutableArray<string> Named = ["unknown_credential", "credential_scope", "hosts_invalid"];
+    private static readonly ImmutableArray<string> Named = [ApiError.UnknownCredential, ApiError.CredentialScope, ApiError.HostsInvalid];
 
     // Replaced, never cleared: a request that is still running must not add a plan of the old hosts or credentials.
     private PlanCache _plans = new();
@@ -114,7 +114,7 @@ internal sealed partial class RunbookCatalogGrain(
         (runbook, var lacking) = await WithFolders(runbook, command.Folders);
         if (lacking is not null) return Refused([], lacking);
         if (command.IfMatch is { } wanted && wanted != "*" && wanted.Trim('"') != current?.Digest)
-            return Refused([], Refusal.Of("version_conflict", current is null
+            return Refused([], Refusal.Of(ApiError.VersionConflict, current is null
                 ? "The runbook does not exist yet. Omit If-Match to create it."
                 : $"The runbook has changed: the latest version is {current.Version} (digest {current.Digest}). Reload it and try again."));
         var digest = RunbookCanonical.Digest(runbook);
@@ -153,9 +153,10 @@ internal sealed partial class RunbookCatalogGrain(
             case AppendOutcome.Conflict:
                 DeactivateOnIdle();
                 return Refused(
-                    [], Refusal.Of("version_conflict", "Someone else saved a new version at the same time. Reload the runbook and try again."));
+                    [], Refusal.Of(ApiError.VersionConflict,
+                        "Someone else saved a new version at the same time. Reload the runbook and try again."));
             default:
-                return Refused([], Refusal.Of("unavailable", "Could not save the runbook to the database. Nothing was changed. Try again."));
+                return Refused([], Refusal.Of(ApiError.Unavailable, "Could not save the runbook to the database. Nothing was changed. Try again."));
         }
     }
 
@@ -168,7 +169,7 @@ internal sealed partial class RunbookCatalogGrain(
             ? reply
             : reply with
             {
-                Problems = reply.Problems.RemoveAll(p => p.Code == "quorum_unsatisfiable" && p.Extra.ContainsKey("quorum")),
+                Problems = reply.Problems.RemoveAll(p => p.Code == ApiError.QuorumUnsatisfiable && p.Extra.ContainsKey("quorum")),
             };
     }
 
@@ -263,7 +264,7 @@ internal sealed partial class RunbookCatalogGrain(
 
         var missing = open.Where(path => !stored.ContainsKey(path)).ToList();
         return (StepFolder.Settle(runbook, stored), missing.Count == 0 ? null : Refusal.Of(
-            "folder_missing",
+            ApiError.FolderMissing,
             $"The folder {missing[0]} was not uploaded with the runbook. Put it next to the runbook file and run `cavra runbook apply FILE`."));
     }
 
@@ -306,7 +307,7 @@ internal sealed partial class RunbookCatalogGrain(
     };
 
     private static Refusal ProfileNotDerivable(Runbook runbook) => Refusal.Of(
-        "environment_profile_not_derivable",
+        ApiError.EnvironmentProfileNotDerivable,
         $"{runbook.RunbookId} supports several environments "
             + $"({string.Join(", ", runbook.Environments.Select(e => e.WireName()))}). Select one with 'environment_profile'.");
 
@@ -326,7 +327,8 @@ internal sealed partial class RunbookCatalogGrain(
             if (_newest.TryGetValue(id, out var named)) return named;
             refusal = _outdated.TryGetValue(id, out var old)
                 ? Refusal.Of(
-                    "runbook_not_found", $"{id} was saved by an earlier release and is no longer valid: {old.Problems} Fix it and save it again.")
+                    ApiError.RunbookNotFound,
+                    $"{id} was saved by an earlier release and is no longer valid: {old.Problems} Fix it and save it again.")
                 : CatalogEntry.NotFound(id);
             return null;
         }
@@ -336,7 +338,7 @@ internal sealed partial class RunbookCatalogGrain(
         if (fitting.Count == 1)
             return fitting[0];
         refusal = Refusal.Of(
-            "runbook_not_derivable",
+            ApiError.RunbookNotDerivable,
             fitting.Count == 0
                 ? $"No runbook has a match rule for ticket {request.TicketId}. Specify a runbook with 'runbook_id'."
                 : $"Several runbooks match ticket {request.TicketId} "

@@ -5,6 +5,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Grains.Schedules;
@@ -116,7 +117,8 @@ internal sealed partial class ScheduleGrain
         }
 
         if ((result.View?.SessionId ?? result.Earlier) is { } session) return line with { SessionId = session };
-        if (result.Refusal is not { Code: "unavailable" or "overloaded" }) return ScheduleLines.Refused(due, result.Refusal!, line.At);
+        if (!ApiError.IsAnyOf(result.Refusal!.Code, ApiError.Unavailable, ApiError.Overloaded))
+            return ScheduleLines.Refused(due, result.Refusal, line.At);
         LogNotStarted(null, schedule.Name, result.Refusal.Detail);
         return null;
     }

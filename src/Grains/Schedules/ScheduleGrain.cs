@@ -40,7 +40,7 @@ internal sealed partial class ScheduleGrain(
         var (now, before) = (Now(), _stored);
         if (Conflict(before, version) is { } conflict) return conflict;
         if (before is null && await store.Count(Key.Tenant) >= Schedule.MaxPerTenant)
-            return No("schedules_full", $"Schedule limit reached ({Schedule.MaxPerTenant}). Delete a schedule before you add another.");
+            return No(ApiError.SchedulesFull, $"Schedule limit reached ({Schedule.MaxPerTenant}). Delete a schedule before you add another.");
         var row = (before?.RowVersion ?? now.ToUnixTimeMilliseconds()) + 1;
         var sameInterval = schedule.Every is not null && schedule.Every == before?.Schedule.Every;
         var saved = schedule with
@@ -110,7 +110,8 @@ internal sealed partial class ScheduleGrain(
         if (await store.RunOf(stored.Tenant, schedule.Name, mark.Key) is { } earlier) return new(schedule, Run: line with { SessionId = earlier });
         if (await store.LiveRun(stored.Tenant, schedule.Name) is { } running)
             return new(
-                null, Refusal.Of("schedule_running", $"Run {running} from this schedule is still active.").With("session_id", running.ToString()));
+                null, Refusal.Of(ApiError.ScheduleRunning,
+                    $"Run {running} from this schedule is still active.").With("session_id", running.ToString()));
 
         // In the name of the caller, not of the schedule's owner: nobody approves a run that they started.
         var start = await starter.Start(new(ScheduleLines.Request(schedule, actor))
@@ -161,15 +162,15 @@ internal sealed partial class ScheduleGrain(
     private AuditEntry Audit(Actor actor, string action, string? detail, string? traceId, DateTimeOffset now) =>
         new(now, actor.Subject, Key.Tenant, action, "schedule:" + Key.Name, "ok", actor.Ip, traceId, detail);
 
-    private static ScheduleReply NotFound => No("not_found", "The schedule does not exist or belongs to another user.");
+    private static ScheduleReply NotFound => No(ApiError.NotFound, "The schedule does not exist or belongs to another user.");
 
-    private static ScheduleReply NotStored() => No("unavailable", "Could not save the schedule. Try again.");
+    private static ScheduleReply NotStored() => No(ApiError.Unavailable, "Could not save the schedule. Try again.");
 
-    private static ScheduleReply No(string code, string detail) => new(null, Refusal.Of(code, detail));
+    private static ScheduleReply No(ApiError code, string detail) => new(null, Refusal.Of(code, detail));
 
     private static ScheduleReply? Conflict(StoredSchedule? before, long? wanted) => wanted is null || wanted == (before?.Schedule.Version ?? 0)
         ? null
-        : No("version_conflict", (wanted, before) switch
+        : No(ApiError.VersionConflict, (wanted, before) switch
         {
             (0, _) => "A schedule with this name already exists.",
             (_, null) => "The schedule was deleted.",

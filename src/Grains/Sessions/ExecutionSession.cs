@@ -86,7 +86,7 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
         if (command is CreateSession) _stored.ExpectNone();
         if (!await _stored.Refresh()) return _commands.Unavailable();
         if (_stored.Current is { } session && session.Tenant != command.Actor.Tenant)
-            return new() { Refusal = Refusal.Of("not_found", "run not found") };
+            return new() { Refusal = Refusal.Of(ApiError.NotFound, "run not found") };
         if (command is CreateSession create)
         {
             var reply = await _commands.Create(_format?.Level < FormatLevel.Third ? create with { Facts = null } : create);
@@ -107,7 +107,7 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
 
         // A worker drops what is refused for good, so a refusal is the store's and not that of an activation which has missed something.
         if (frames.Any(f => _stored.Current?.IsCurrent(worker, f.AssignmentId) != true) && !await _stored.CatchUp()) return Resend(frames);
-        if (_stored.Current is not { } session) return [.. frames.Select(_ => new FrameReceipt(false, false, "not_found"))];
+        if (_stored.Current is not { } session) return [.. frames.Select(_ => new FrameReceipt(false, false, ApiError.NotFound))];
         _targets.NoteResults(frames);
         var decisionContext = _stored.Now("worker:" + worker.Value);
         var batch = ReportedFrames.Of(session, worker, decisionContext, session.TraceId, frames);
@@ -126,25 +126,25 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
     public async Task<CredentialPermit> Credentials(WorkerId worker, CredentialRun run)
     {
         if (!await _stored.Refresh()) return new() { Refusal = SessionCommandHandler.StoreRefusal };
-        if (_stored.Current is not { } session) return new() { Refusal = Refusal.Of("not_found", "run not found") };
+        if (_stored.Current is not { } session) return new() { Refusal = Refusal.Of(ApiError.NotFound, "run not found") };
         // The command is out only after policy and approvals, so a run that is out has both behind it.
         var key = new RunKey(run.AssignmentId, run.StepNumber, run.Attempt, run.IsRollback);
         if (!session.IsCurrent(worker, run.AssignmentId) || session.Run is not { Started: false, Stop: null } now || now.Key != key)
-            return new() { Refusal = Refusal.Of("stale_assignment", "this step attempt is not waiting to start on this worker") };
+            return new() { Refusal = Refusal.Of(ApiError.StaleAssignment, "this step attempt is not waiting to start on this worker") };
         return new() { Tenant = session.Tenant, Environment = session.Plan.Environment, Uses = session.Plan.Steps[run.StepNumber - 1].Credentials };
     }
 
     public async Task<LoginPermit> Login(WorkerId worker, CredentialRun run, string host)
     {
         if (!await _stored.Refresh()) return new() { Refusal = SessionCommandHandler.StoreRefusal };
-        if (_stored.Current is not { } session) return new() { Refusal = Refusal.Of("not_found", "run not found") };
+        if (_stored.Current is not { } session) return new() { Refusal = Refusal.Of(ApiError.NotFound, "run not found") };
         var key = new RunKey(run.AssignmentId, run.StepNumber, run.Attempt, run.IsRollback);
         // As for credentials; but a step on many hosts logs in long after it has started.
         if (!session.IsCurrent(worker, run.AssignmentId) || session.Run is not { Stop: null } now || now.Key != key)
-            return new() { Refusal = Refusal.Of("stale_assignment", "this step attempt is not assigned to this worker") };
+            return new() { Refusal = Refusal.Of(ApiError.StaleAssignment, "this step attempt is not assigned to this worker") };
         var step = session.Plan.Steps[run.StepNumber - 1];
         if (step.Hosts.IsDefault || step.Hosts.FirstOrDefault(h => h.Name == host) is not { } planned)
-            return new() { Refusal = Refusal.Of("no_such_host", "the step does not run on this host") };
+            return new() { Refusal = Refusal.Of(ApiError.NoSuchHost, "the step does not run on this host") };
         return new()
         {
             Tenant = session.Tenant,
@@ -353,5 +353,5 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
     }
 
     private static ImmutableArray<FrameReceipt> Resend(ImmutableArray<SessionFrame> frames) =>
-        [.. frames.Select(_ => new FrameReceipt(false, false, "unavailable"))];
+        [.. frames.Select(_ => new FrameReceipt(false, false, ApiError.Unavailable))];
 }

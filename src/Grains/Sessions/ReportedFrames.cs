@@ -4,6 +4,7 @@ using Cavra.Actors.Domain.Sessions.Views;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Grains.Sessions;
@@ -53,7 +54,7 @@ internal sealed class ReportedFrames(Session session, WorkerId worker, DecisionC
             case Decision.Settled settled:
                 Session = settled.Session;
                 Events.AddRange(settled.Events);
-                Refuse(frame, "stale_assignment", "recorded as the step's late result", 0);
+                Refuse(frame, ApiError.StaleAssignment, "recorded as the step's late result", 0);
                 break;
             case Decision.Refused refused:
                 Refuse(frame, refused.Refusal.Code, refused.Refusal.Detail, decision.AckedStreamSeq);
@@ -66,7 +67,7 @@ internal sealed class ReportedFrames(Session session, WorkerId worker, DecisionC
     private void Refuse(SessionFrame frame, string code, string detail, long acked)
     {
         _receipts.Add(new(false, false, code, acked));
-        if (code != "stale_assignment" || frame is not (StepResultFrame or AssignmentAckFrame or PreflightFrame))
+        if (code != ApiError.StaleAssignment || frame is not (StepResultFrame or AssignmentAckFrame or PreflightFrame))
             return;
         var action =
             frame is StepResultFrame ? "agent.result"

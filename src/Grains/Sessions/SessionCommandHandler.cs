@@ -100,22 +100,22 @@ internal sealed class SessionCommandHandler(
     public SessionReply Unavailable() => Reply(StoreRefusal);
 
     /// <summary>What is answered while the store cannot be reached.</summary>
-    public static Refusal StoreRefusal => Refusal.Of("unavailable", "the database is temporarily unavailable; try again");
+    public static Refusal StoreRefusal => Refusal.Of(ApiError.Unavailable, "the database is temporarily unavailable; try again");
 
     private async Task<SessionReply> NotCommitted(SessionCommand command, AppendOutcome outcome, AppendResult result)
     {
         switch (outcome)
         {
             case AppendOutcome.TicketBusy:
-                var busy = Refusal.Of("ticket_busy", "the ticket already has an active run");
+                var busy = Refusal.Of(ApiError.TicketBusy, "the ticket already has an active run");
                 return await Refuse(command, result.Other is { } other ? busy.With("session_id", other.ToString()) : busy);
             case AppendOutcome.KeyUsed when result.Earlier is { } earlier && command.Idempotency is { } mark:
                 return earlier.BodyDigest == mark.BodyDigest && earlier.Route == mark.Route
                     ? Reply(replayed: true)
                     : await Refuse(
-                        command, Refusal.Of("idempotency_key_reused", "the idempotency key was already used with a different request body"));
+                        command, Refusal.Of(ApiError.IdempotencyKeyReused, "the idempotency key was already used with a different request body"));
             case AppendOutcome.Conflict:
-                return Reply(Refusal.Of("unavailable", "another server changed the run at the same time; try again"));
+                return Reply(Refusal.Of(ApiError.Unavailable, "another server changed the run at the same time; try again"));
             default:
                 return Unavailable();
         }

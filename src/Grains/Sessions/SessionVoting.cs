@@ -3,6 +3,7 @@ using Cavra.Actors.Approvals;
 using Cavra.Actors.Domain.Sessions.Machine;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Grains.Sessions;
 
@@ -63,7 +64,7 @@ internal sealed class SessionVoting(
         }
 
         // The task has written the audit row of the refused vote.
-        return refusal.Code == "unavailable" ? Uncounted() : commands.Reply(refusal);
+        return refusal.Code == ApiError.Unavailable ? Uncounted() : commands.Reply(refusal);
     }
 
     /// <summary>

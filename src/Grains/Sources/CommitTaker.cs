@@ -10,6 +10,7 @@ using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sources;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Grains.Sources;
 
@@ -44,7 +45,7 @@ public sealed class CommitTaker(
         foreach (var (digest, archive) in content.Archives)
         {
             if (!await files.Save(source.Tenant, digest, archive, cancellationToken))
-                throw new SourceException("files_full", "The tenant's file storage quota has been reached.", content.Commit);
+                throw new SourceException(ApiError.FilesFull, "The tenant's file storage quota has been reached.", content.Commit);
         }
 
         var command = new TakeRunbooks(source.Name, content.Commit.Id, content.Files)
@@ -58,7 +59,7 @@ public sealed class CommitTaker(
         if (inventory is not null)
         {
             var plan = await hosts.Import(inventory, Options(source), isDryRun: false, by);
-            if (plan.Problems is [var refused, ..]) throw new SourceException("hosts_not_imported", refused, content.Commit);
+            if (plan.Problems is [var refused, ..]) throw new SourceException(ApiError.HostsNotImported, refused, content.Commit);
             count = plan.Added.Length + plan.Changed.Length + plan.Unchanged;
         }
 
@@ -66,7 +67,7 @@ public sealed class CommitTaker(
         var reason = $"Commit {content.Commit.Id[..RunbookOrigin.ShortHash]} by {content.Commit.Author}: {content.Commit.Subject}";
         var proposal = await proposer.Propose(by.Actor, proposed, reason, traceId: null, onlyNews: true, cancellationToken)
             ?? throw new SourceException(
-                "too_many_proposals", $"{PolicyProposal.MaxOpen} policy proposals are already waiting for admin review.", content.Commit);
+                ApiError.TooManyProposals, $"{PolicyProposal.MaxOpen} policy proposals are already waiting for admin review.", content.Commit);
         return new(taken, count, proposal.State == ProposalState.Open ? proposal.ProposalId : null);
     }
 

@@ -166,7 +166,7 @@ internal sealed partial class AgentWorkerGrain
         // Another activation was first: this one goes. Otherwise the channel and the places stay; only whether the row was written is not known.
         _versionUnknown = true;
         if (outcome == AppendOutcome.Conflict) GiveWay();
-        return Refusal.Of("unavailable", "Could not save the worker's state. Try again.");
+        return Refusal.Of(ApiError.Unavailable, "Could not save the worker's state. Try again.");
     }
 
     /// <summary>

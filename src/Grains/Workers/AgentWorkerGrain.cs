@@ -64,7 +64,7 @@ internal sealed partial class AgentWorkerGrain(
             Actor.Worker(_id, AuditTenant(registration)),
             "worker.register"
         );
-        if (refusal is { Code: "worker_mismatch" })
+        if (refusal is not null && refusal.Code == ApiError.WorkerMismatch)
             LogOtherCertificate(_id);
         if (refusal is null && former.Registration?.CertificateKey != registration.CertificateKey) GiveUpPlaces(former.Held.Values);
         return Reply(refusal);
@@ -138,7 +138,7 @@ internal sealed partial class AgentWorkerGrain(
     {
         var now = Now();
         var decision = PendingLeave() is { } pending
-            ? WorkerDecision.Refused(pending.Rule, pending.Reason)
+            ? WorkerDecision.RefuseReservation(pending.Rule, pending.Reason)
             : Observe(new WorkerCommand.Reserve(reservation, now, _reservations = Math.Max(_reservations + 1, now.UtcTicks)));
         if (decision.Refusal is { } refusal)
         {

@@ -76,10 +76,10 @@ internal sealed class GitAccess : IDisposable
         RunbookSource source, string id, ICredentialStore credentials, SealedValues values, CancellationToken cancellationToken)
     {
         var known = (await credentials.Find(source.Tenant, id, cancellationToken)).OrderByDescending(c => c.Scope).FirstOrDefault()
-            ?? throw new SourceException("unknown_credential", $"Credential {id} no longer exists.");
+            ?? throw new SourceException(ApiError.UnknownCredential, $"Credential {id} no longer exists.");
         if (known.Source != CredentialSource.Local)
             throw new SourceException(
-                "credential_error",
+                ApiError.CredentialError,
                 $"Credential {id} is stored in Vault, which only workers can read. Store repository credentials in Cavra instead.");
         try
         {
@@ -87,7 +87,7 @@ internal sealed class GitAccess : IDisposable
         }
         catch (Exception e) when (e is SealedValueException or SecretMemoryException)
         {
-            throw new SourceException("credential_error", e.Message);
+            throw new SourceException(ApiError.CredentialError, e.Message);
         }
     }
 }

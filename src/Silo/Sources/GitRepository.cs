@@ -7,6 +7,7 @@ using Cavra.Actors.Runbooks;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Settings;
 using Cavra.Actors.Sources;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Silo.Sources;
 
@@ -40,7 +41,7 @@ internal sealed class GitRepository(SiloSettings settings, SiloPlace place, ICre
         string[] within = folder.Length == 0 ? [] : [folder, .. new[] { source.Inventory, source.Policy }.OfType<string>()];
         var names = (await Run(["ls-tree", "-r", "-z", "--name-only", commit.Id, "--", .. within])).Split('\0');
         if (Array.Find(within, w => !names.Any(n => n == w || n.StartsWith(w + "/", StringComparison.Ordinal))) is { } missing)
-            throw new SourceException("folder_missing", $"Commit {Short(commit)} does not contain {missing}.", commit);
+            throw new SourceException(ApiError.FolderMissing, $"Commit {Short(commit)} does not contain {missing}.", commit);
         if (names.Length > MostFiles)
             throw new SourceException("repository_too_large", $"The repository has more than {MostFiles} files. Specify a smaller folder.", commit);
         var work = Path.Combine(home, "work");

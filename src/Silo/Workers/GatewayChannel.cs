@@ -58,7 +58,7 @@ internal sealed class GatewayChannel(AgentClient client, AgentLink link, TimeSpa
     public Task<EndpointReply<byte[]>> TakeFramesAsync(TimeSpan wait) =>
         Interlocked.Exchange(ref _isTaking, 1) == 0 ? TakeAloneAsync(wait) : RejectOverlapAsync<byte[]>();
 
-    private static Refusal DescribeEnd(string reason) => Refusal.Of("channel_closed", $"The channel is closed: {reason}.");
+    private static Refusal DescribeEnd(string reason) => Refusal.Of(ApiError.ChannelClosed, $"The channel is closed: {reason}.");
 
     private async Task<EndpointReply<bool>> AcceptAloneAsync(byte[]? message)
     {

@@ -24,7 +24,7 @@ internal sealed partial class WorkerEndpointGrain(
 {
     private const int MaxNotesBytes = 256 * 1024;
     private static readonly AsyncLocal<WorkerConnection?> Caller = new();
-    private static readonly Refusal NotRegistered = Refusal.Of("worker_not_registered", "The worker must register first.");
+    private static readonly Refusal NotRegistered = Refusal.Of(ApiError.WorkerNotRegistered, "The worker must register first.");
 
     /// <summary>Identifies the caller by its connection.</summary>
     public async Task Invoke(IIncomingGrainCallContext context)
@@ -94,7 +94,7 @@ internal sealed partial class WorkerEndpointGrain(
             sha256 is not null && InputFile.IsDigest(sha256) ? null : "sha256 must be a SHA-256 digest in lowercase hex", async worker =>
             await files.Load(worker.Client, session, sha256!, worker.Closed) is { } content
                 ? new(content)
-                : new(null, Refusal.Of("not_found", "The run is not assigned to this worker, or has no such file.")));
+                : new(null, Refusal.Of(ApiError.NotFound, "The run is not assigned to this worker, or has no such file.")));
 
     public Task<EndpointReply<(long Bytes, string Limit)>> GetKeptFileRoomAsync(SessionId session) =>
         ServeAsync<(long Bytes, string Limit)>(null, async worker =>
@@ -117,12 +117,8 @@ internal sealed partial class WorkerEndpointGrain(
     public Task<EndpointReply<bool>> UnregisterAsync() => ServeAsync<bool>(null, async worker =>
     {
         var refusal = await worker.Client.Port.View() is null ? null : (await worker.Client.Port.Unregister()).Refusal;
-        return refusal?.Code switch
-        {
-            null or "worker_not_registered" => new(true),
-            "worker_has_sessions" => new(false),
-            _ => new(false, refusal),
-        };
+        if (refusal is null || refusal.Code == ApiError.WorkerNotRegistered) return new(true);
+        return refusal.Code == ApiError.WorkerHasSessions ? new(false) : new(false, refusal);
     });
 
     private static ImmutableArray<LeaseNote> ParseNotes(byte[]? json)
@@ -145,10 +141,10 @@ internal sealed partial class WorkerEndpointGrain(
     private async Task<EndpointReply<T>> ServeAsync<T>(string? invalidField, Func<WorkerConnection, Task<EndpointReply<T>>> serve)
     {
         if (Caller.Value is not { } worker)
-            return new(default, Refusal.Of("unreachable", "The call did not come from a worker that is connected to this silo."));
+            return new(default, Refusal.Of(ApiError.Unreachable, "The call did not come from a worker that is connected to this silo."));
         if (this.GetPrimaryKeyString() != worker.Identity.Worker.Value)
-            return new(default, Refusal.Of("worker_mismatch", $"The certificate belongs to worker '{worker.Identity.Worker}'."));
-        if (invalidField is not null) return new(default, Refusal.Of("validation_failed", invalidField));
+            return new(default, Refusal.Of(ApiError.WorkerMismatch, $"The certificate belongs to worker '{worker.Identity.Worker}'."));
+        if (invalidField is not null) return new(default, Refusal.Of(ApiError.ValidationFailed, invalidField));
         try
         {
             // A channel outlives the call and creates an observer reference, which Orleans does not allow on a grain's scheduler.
@@ -157,12 +153,12 @@ internal sealed partial class WorkerEndpointGrain(
         catch (Exception e) when (Outage.Is(e) || e is OperationCanceledException)
         {
             LogUnavailable(worker.Identity.Worker.Value, e.Message);
-            return new(default, Refusal.Of("unavailable", "The database or another silo is unavailable. Try again."));
+            return new(default, Refusal.Of(ApiError.Unavailable, "The database or another silo is unavailable. Try again."));
         }
         catch (Exception e)
         {
             LogCallFailed(e, worker.Identity.Worker.Value);
-            return new(default, Refusal.Of("internal_error", "The call failed. See the silo's log for details."));
+            return new(default, Refusal.Of(ApiError.InternalError, "The call failed. See the silo's log for details."));
         }
     }
 

@@ -1,3 +1,4 @@
+using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Journal;
 using Cavra.Actors.Workers.Channel;
 
@@ -12,7 +13,7 @@ internal sealed partial class AssignmentManager
         {
             if (!_held.TryGetValue(command.AssignmentId, out var held) || held.Frame.SessionId != command.SessionId || held.IsClosing)
             {
-                Refuse(command, "stale_assignment");
+                Refuse(command, ApiError.StaleAssignment);
                 // Also when it was held once: a session that still counts on this worker must not wait for a result that never comes.
                 outbox.Add(StepReports.NotHeld(command));
                 return;
@@ -104,7 +105,7 @@ internal sealed partial class AssignmentManager
         {
             if (!_held.TryGetValue(cancel.AssignmentId, out var held))
             {
-                Refuse(cancel, "stale_assignment");
+                Refuse(cancel, ApiError.StaleAssignment);
                 return;
             }
 
@@ -132,7 +133,7 @@ internal sealed partial class AssignmentManager
             return;
         }
 
-        if (ack.Code == "malformed_frame")
+        if (ack.Code == ApiError.MalformedFrame)
             LogMalformed(log, sent.GetType().Name, ack.Path ?? "?", ack.Expected ?? "?");
         _rewindPause.Reset();
         outbox.Acknowledge(ack.MessageId);
@@ -143,7 +144,7 @@ internal sealed partial class AssignmentManager
             Note(new ReportedRecord(key));
         }
 
-        if (ack.Code == "stale_assignment" && sent is SessionFrame frame)
+        if (ack.Code == ApiError.StaleAssignment && sent is SessionFrame frame)
             Revoke([frame.AssignmentId]);
     }
 

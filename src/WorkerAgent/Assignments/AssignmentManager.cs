@@ -2,6 +2,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Sandbox;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Channel;
 using Cavra.Actors.WorkerAgent.Journal;
 using Cavra.Actors.WorkerAgent.Sandbox.Probes;
@@ -213,7 +214,7 @@ internal sealed partial class AssignmentManager(
         )
             return "bad_assignment_id";
         if (journal.IsReleased(frame.AssignmentId))
-            return "stale_assignment";
+            return ApiError.StaleAssignment;
         if (IsDraining)
             return "draining";
         // The orchestrator counts places; one that it has given back already may not have been heard of here.

@@ -1,5 +1,6 @@
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy.Workers;
+using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Assignments;
 using Cavra.Actors.WorkerAgent.Hosting;
 using Cavra.Actors.Workers;
@@ -18,7 +19,6 @@ internal sealed partial class AgentConnection(
     TimeProvider time,
     ILogger<AgentConnection> log) : IDisposable
 {
-    private const string NotRegisteredCode = "worker_not_registered";
     private readonly SemaphoreSlim _beating = new(1, 1);
     private AgentTiming _timing = AgentTiming.Default;
 
@@ -117,7 +117,7 @@ internal sealed partial class AgentConnection(
                     throw NotRegistered();
                 backoff.Reset();
             }
-            catch (AgentServerException error) when (error.Code != NotRegisteredCode)
+            catch (AgentServerException error) when (error.Code != ApiError.WorkerNotRegistered)
             {
                 // The channel may still work; if it does not, its own pings find out.
                 LogNoHeartbeat(log, error.Code, error.Message);
@@ -185,7 +185,8 @@ internal sealed partial class AgentConnection(
         }
     }
 
-    private static AgentServerException NotRegistered() => new(NotRegisteredCode, "the server does not recognize this worker; registering again");
+    private static AgentServerException NotRegistered() =>
+        new(ApiError.WorkerNotRegistered, "the server does not recognize this worker; registering again");
 
     [LoggerMessage(3001, LogLevel.Information, "worker {WorkerId} connected to {Server}")]
     private static partial void LogConnected(ILogger logger, string workerId, string server);

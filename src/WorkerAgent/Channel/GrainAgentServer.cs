@@ -6,6 +6,7 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Installation.Keys;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.GrainClient;
 using Cavra.Actors.WorkerAgent.Hosting;
 using Cavra.Actors.Workers;
@@ -49,7 +50,7 @@ internal sealed class GrainAgentServer(GatewayClient client, TimeSpan pingInterv
         }
         catch (JsonException)
         {
-            throw new AgentServerException(GatewayException.Unreachable, "the credentials response is malformed");
+            throw new AgentServerException(ApiError.Unreachable, "the credentials response is malformed");
         }
         finally
         {

@@ -306,7 +306,7 @@ internal sealed partial class HttpAgentServer : IAgentServer
             // Not a problem document: the status has to do.
         }
 
-        throw new AgentServerException(problem?.Code ?? "unavailable", problem?.Detail ?? $"the server returned {(int)answer.StatusCode}");
+        throw new AgentServerException(problem?.Code ?? ApiError.Unavailable, problem?.Detail ?? $"the server returned {(int)answer.StatusCode}");
     }
 
     private static string Reason(Exception error)

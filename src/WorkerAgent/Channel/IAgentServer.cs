@@ -4,6 +4,7 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
 using Cavra.Actors.Workers.Channel;
 
@@ -105,5 +106,6 @@ public sealed class AgentServerException : Exception
     public string Code { get; }
 
     /// <summary>Whether trying again is of no use without a person: a certificate that is refused, a name that is not its own.</summary>
-    public bool IsFinal => Code is "worker_mismatch" or "unauthorized" or "forbidden" or "validation_failed" or "malformed_body";
+    public bool IsFinal => ApiError.IsAnyOf(
+        Code, ApiError.WorkerMismatch, ApiError.Unauthorized, ApiError.Forbidden, ApiError.ValidationFailed, ApiError.MalformedBody);
 }

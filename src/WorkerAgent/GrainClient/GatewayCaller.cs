@@ -1,3 +1,4 @@
+using Cavra.Actors.Wire;
 using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.WorkerAgent.GrainClient;
@@ -33,7 +34,7 @@ internal sealed class GatewayCaller(GrainClientOptions options) : IAsyncDisposab
     public Task<T> CallConnectedAsync<T>(Func<IWorkerEndpoint, Task<EndpointReply<T>>> call, TimeSpan timeout, CancellationToken cancellationToken) =>
         _target is { Connection.Closed.IsCompleted: false } target
             ? CallAsync(target, call, timeout, cancellationToken)
-            : Task.FromException<T>(new GatewayException(GatewayException.Unreachable, "the connection to the silo was lost"));
+            : Task.FromException<T>(new GatewayException(ApiError.Unreachable, "the connection to the silo was lost"));
 
     /// <summary>Closes the connection, so that the next call uses the next gateway.</summary>
     public void Disconnect() => _target?.Connection.Abort();
@@ -66,22 +67,22 @@ internal sealed class GatewayCaller(GrainClientOptions options) : IAsyncDisposab
         }
         catch (TimeoutException e)
         {
-            throw new GatewayException(GatewayException.Unreachable, $"{connection.Address} did not respond within {timeout.TotalSeconds:0} s", e);
+            throw new GatewayException(ApiError.Unreachable, $"{connection.Address} did not respond within {timeout.TotalSeconds:0} s", e);
         }
         catch (OrleansException e)
         {
             // The gateway could not place the call, usually because another silo has just died. The rest of the message is a stack trace.
-            throw new GatewayException(GatewayException.Unavailable, $"{connection.Address} rejected the call: {e.Message.Split('\n')[0]}", e);
+            throw new GatewayException(ApiError.Unavailable, $"{connection.Address} rejected the call: {e.Message.Split('\n')[0]}", e);
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
             // The grain returns every error of its own as a refusal, so any other exception means that this silo cannot serve the worker.
             connection.Abort();
-            throw new GatewayException(GatewayException.Unreachable, $"the call to {connection.Address} failed: {e.Message}", e);
+            throw new GatewayException(ApiError.Unreachable, $"the call to {connection.Address} failed: {e.Message}", e);
         }
 
         if (reply.Refusal is not { } refusal) return reply.Value!;
-        if (refusal.Code == GatewayException.Unreachable) connection.Abort();
+        if (refusal.Code == ApiError.Unreachable) connection.Abort();
         throw new GatewayException(refusal.Code, refusal.Detail);
     }
 
@@ -112,7 +113,7 @@ internal sealed class GatewayCaller(GrainClientOptions options) : IAsyncDisposab
         catch (ArgumentException e)
         {
             await connection.DisposeAsync();
-            throw new GatewayException(GatewayException.Unreachable,
+            throw new GatewayException(ApiError.Unreachable,
                 $"the silo at {connection.Address} does not support worker connections. Upgrade it", e);
         }
     }

@@ -109,7 +109,7 @@ public sealed class GatewayClient(GrainClientOptions options) : IAsyncDisposable
             _unavailableSince = null;
             return result;
         }
-        catch (GatewayException e) when (e.InnerException is TimeoutException || (e.Code == GatewayException.Unavailable && IsOutageTooLong()))
+        catch (GatewayException e) when (e.InnerException is TimeoutException || (e.Code == ApiError.Unavailable && IsOutageTooLong()))
         {
             _unavailableSince = null;
             _caller.Disconnect();

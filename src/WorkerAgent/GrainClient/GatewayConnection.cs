@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Cavra.Actors.Installation.Keys;
+using Cavra.Actors.Wire;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -68,7 +69,7 @@ internal sealed class GatewayConnection : IAsyncDisposable
             var problem = connection.DescribeFailure(e, options.ClusterId);
             await connection.DisposeAsync();
             cancellationToken.ThrowIfCancellationRequested();
-            throw new GatewayException(GatewayException.Unreachable, $"cannot connect to {address}: {problem}", e);
+            throw new GatewayException(ApiError.Unreachable, $"cannot connect to {address}: {problem}", e);
         }
     }
 

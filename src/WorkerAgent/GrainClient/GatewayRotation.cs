@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.WorkerAgent.GrainClient;
 
@@ -30,7 +31,7 @@ internal sealed class GatewayRotation(ImmutableArray<DnsEndPoint> gateways)
         foreach (var one in addresses) _resolved.Enqueue(new(gateway.Host, new IPEndPoint(one, gateway.Port)));
         return _resolved.TryDequeue(out address)
             ? address
-            : throw new GatewayException(GatewayException.Unreachable, $"{gateway.Host} does not resolve");
+            : throw new GatewayException(ApiError.Unreachable, $"{gateway.Host} does not resolve");
     }
 
     private static async Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellationToken)

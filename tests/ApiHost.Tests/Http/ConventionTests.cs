@@ -147,14 +147,4 @@ public sealed class ConventionTests(ApiFixture fixture)
     [InlineData("environment=production", "environment")]
     [InlineData("since=yesterday", "since")]
     public async Task WrongListParameter_Is400NamingIt(string query, string field) => (await _operator.Get($"{Create}?{query}")).ShouldName(field);
-
-    [Fact]
-    public void EveryCode_HasAStatusAndATitle()
-    {
-        foreach (var code in Problems.Codes)
-        {
-            Problems.StatusOf(code).ShouldBeInRange(400, 599);
-            Problems.TitleOf(code).ShouldNotBeNullOrEmpty();
-        }
-    }
 }

@@ -1,10 +1,10 @@
 using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
-using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.ApiHost.Tests.Support;
 using Cavra.Actors.Changes;
 using Cavra.Actors.Testing.Documents;
+using Cavra.Actors.Wire;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -100,10 +100,10 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
             policy denial lists the `rules` that caused it.
 
             """);
-        foreach (var status in Problems.Codes.GroupBy(Problems.StatusOf).OrderBy(s => s.Key))
+        foreach (var status in ApiError.All.GroupBy(code => code.Status).OrderBy(s => s.Key))
         {
             page.Append($"\n| {status.Key} | Title |\n|---|---|\n");
-            foreach (var code in status.Order(StringComparer.Ordinal)) page.Append($"| `{code}` | {Problems.TitleOf(code)} |\n");
+            foreach (var code in status.OrderBy(c => c.Value, StringComparer.Ordinal)) page.Append($"| `{code}` | {code.Title} |\n");
         }
 
         GeneratedDocument.Difference("docs/reference/http-api.md", page.ToString().ReplaceLineEndings("\n")).ShouldBeNull();

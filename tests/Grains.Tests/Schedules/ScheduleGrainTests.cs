@@ -132,7 +132,7 @@ public class ScheduleGrainTests
     {
         await using var host = await ScheduleHost.StartAsync();
         await host.Put();
-        host.Plans.Refusal = Refusal.Of("policy_denied", "rm is on no list");
+        host.Plans.Refusal = Refusal.Of(ApiError.PolicyDenied, "rm is on no list");
         for (var n = 1; n <= 4; n++)
         {
             host.Time.Advance(TimeSpan.FromMinutes(59));

@@ -7,6 +7,7 @@ using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Domain.Accounts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
 
@@ -45,7 +46,7 @@ internal sealed class AccountRoutes(
                     Answer = typeof(ServiceAccount),
                     Body = new("AccountRequest", body => AccountBody.Read("", body, Actor.System(new("")), clock.Time.GetUtcNow())),
                     BodyExample = """{"kind":"agent","owner":"olga","runbooks":["rb-disk-*"],"environments":["dev"],"starts_per_day":20}""",
-                    Codes = ["version_conflict", "accounts_full"],
+                    Codes = [ApiError.VersionConflict, ApiError.AccountsFull],
                 }
             )
             .WithMetadata(Access.Admin);

@@ -5,6 +5,7 @@ using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
 
@@ -29,7 +30,7 @@ internal sealed class AccountTokenRoutes(AccountEditor editor, WallClock clock)
                 Answer = typeof(NewTokenAnswer),
                 Body = new("TokenRequest", body => AccountBody.TokenEnd(body, clock.Time.GetUtcNow())),
                 BodyExample = "{}",
-                Codes = ["too_many_tokens"],
+                Codes = [ApiError.TooManyTokens],
             }
         );
         group.Post(
@@ -41,7 +42,7 @@ internal sealed class AccountTokenRoutes(AccountEditor editor, WallClock clock)
                 Answer = typeof(NewTokenAnswer),
                 Body = new("TokenRotation", body => Successor(body)),
                 BodyExample = """{"overlap_minutes":60}""",
-                Codes = ["too_many_tokens", "token_ended"],
+                Codes = [ApiError.TooManyTokens, ApiError.TokenEnded],
             }
         );
         group.Delete("/{token}", Revoke, new RouteDoc("Revoke a token. Runs that were started with it are not affected") { Answer = typeof(ServiceAccount) });

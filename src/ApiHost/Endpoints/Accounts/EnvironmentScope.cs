@@ -88,7 +88,8 @@ internal sealed class EnvironmentScope(AccountLimits accounts, ISessionReader se
     {
         var allowed = string.Join(", ", GetEnvironments(Caller.Of(context).Actor).Select(environment => environment.WireName()));
         return ProblemAnswer.Write(
-            context, "account_scope", $"{subject} is outside this account's environments ({allowed}). Ask an admin to give the account access.");
+            context, ApiError.AccountScope,
+            $"{subject} is outside this account's environments ({allowed}). Ask an admin to give the account access.");
     }
 
     private async Task<bool> CanReadRunAsync(HttpContext context, SessionId run)

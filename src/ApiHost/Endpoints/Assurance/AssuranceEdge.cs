@@ -7,6 +7,7 @@ using Cavra.Actors.Application.Accounts;
 using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
 
@@ -79,7 +80,7 @@ internal sealed class AssuranceEdge(IdempotentRequests requests)
             if (json is not null)
                 await Http.Answer.Bytes(context, StatusCodes.Status200OK, "application/json", Encoding.UTF8.GetBytes(Shown(context, json)));
             else
-                await Detail(context, StatusCodes.Status404NotFound, "not_found", "The resource was not found.");
+                await Detail(context, StatusCodes.Status404NotFound, ApiError.NotFound, "The resource was not found.");
         }
         catch (ContractViolationException e)
         {
@@ -99,15 +100,15 @@ internal sealed class AssuranceEdge(IdempotentRequests requests)
     /// <summary>The body as an object; null when 413, 415 or 422 was answered.</summary>
     public static ValueTask<JsonBody?> Body(HttpContext context, bool optional) =>
         RequestBody.Object(context, optional, static (context, code, detail) =>
-            Detail(context, code == "malformed_body" ? StatusCodes.Status422UnprocessableEntity : Problems.StatusOf(code), code, detail)
+            Detail(context, code == ApiError.MalformedBody ? StatusCodes.Status422UnprocessableEntity : code.Status, code, detail)
         );
 
     /// <summary>400 for a request that breaks the contract.</summary>
     public static Task Wrong(HttpContext context, ContractViolationException violation) =>
-        Detail(context, StatusCodes.Status400BadRequest, "validation_failed", violation.Message);
+        Detail(context, StatusCodes.Status400BadRequest, ApiError.ValidationFailed, violation.Message);
 
     /// <summary>An error of this contract: its text, and the stable code that the other routes would answer with.</summary>
-    private static Task Detail(HttpContext context, int status, string code, string text) => Http.Answer.Json(context, status, json =>
+    private static Task Detail(HttpContext context, int status, ApiError code, string text) => Http.Answer.Json(context, status, json =>
     {
         json.WriteStartObject();
         json.WriteString("code", code);
@@ -123,9 +124,9 @@ internal sealed class AssuranceEdge(IdempotentRequests requests)
     {
         if (reply.Refusal is { } refusal)
         {
-            var status = Problems.StatusOf(refusal.Code);
+            var status = ApiError.FromWire(refusal.Code).Status;
             if (status == StatusCodes.Status503ServiceUnavailable) context.Response.Headers.RetryAfter = "2";
-            await Detail(context, status, refusal.Code, refusal.Detail);
+            await Detail(context, status, ApiError.FromWire(refusal.Code), refusal.Detail);
             return;
         }
 

@@ -2,6 +2,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
 
@@ -20,14 +21,14 @@ internal sealed class AuditDeliveryRoutes(IGrainFactory grains, IAssuranceReader
             "Export an audit package of notifications and acknowledgements")
         {
             AnswerExample = AssuranceExamples.Exported,
-            Codes = ["not_found"],
+            Codes = [ApiError.NotFound],
             BodyExample = """{"owner":"payments"}""",
         }).WithMetadata(Access.Operator);
         var group = routes.MapGroup(Base).WithMetadata(Access.Read);
         edge.Post(group, "", "AuditDeliveryRequest", Deliver, new("Export an audit package and deliver it to connectors")
         {
             AnswerExample = AssuranceExamples.Audited,
-            Codes = ["not_found"],
+            Codes = [ApiError.NotFound],
             BodyExample = """{"delivery_provider":"splunk","cadence":"hourly"}""",
         }).WithMetadata(Access.Operator);
         edge.Post(group, "/retry-plan", "RetryPlanRequest", PlanRetries, new("Create a retry plan for failed deliveries")
@@ -39,7 +40,7 @@ internal sealed class AuditDeliveryRoutes(IGrainFactory grains, IAssuranceReader
             "Record a decision about planned retries. No retries are sent")
         {
             AnswerExample = AssuranceExamples.Acknowledged,
-            Codes = ["not_found", "retry_plan_outdated"],
+            Codes = [ApiError.NotFound, ApiError.RetryPlanOutdated],
             BodyExample = """{"provider":"splunk","acknowledged_by":"release-manager","acknowledgement_state":"accepted"}""",
         }).WithMetadata(Access.Acceptance);
         edge.Post(group, "/worker-run", "RetryWorkerRequest", Run, new(

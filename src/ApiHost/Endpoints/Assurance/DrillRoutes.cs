@@ -2,6 +2,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
 
@@ -54,7 +55,7 @@ internal sealed class DrillRoutes(IGrainFactory grains, IAssuranceReader reader,
             {
                 AnswerExample = AssuranceExamples.Schedule,
                 PlainErrors = true,
-                Codes = ["not_found"],
+                Codes = [ApiError.NotFound],
             }
         );
         group
@@ -73,20 +74,20 @@ internal sealed class DrillRoutes(IGrainFactory grains, IAssuranceReader reader,
         edge.Post(group, "/deliver", "DrillNotificationRequest", Deliver, new("Send notifications for a drill schedule")
         {
             AnswerExample = AssuranceExamples.Notified,
-            Codes = ["not_found"],
+            Codes = [ApiError.NotFound],
             BodyExample = """{"schedule_id":"payments","provider":"all","retries":2}""",
         }).WithMetadata(Access.Operator);
         edge.Post(group, "/{id}/acknowledgements", "AcknowledgementRequest", Acknowledge, new("Acknowledge a drill notification")
         {
             AnswerExample = AssuranceExamples.Acknowledged,
-            Codes = ["not_found"],
+            Codes = [ApiError.NotFound],
             BodyExample = """{"provider":"slack","acknowledged_by":"release-manager"}""",
         }).WithMetadata(Access.Operator);
         edge.Post(group, "/acknowledgements/bulk", "AcknowledgementsRequest", AcknowledgeAll, new(
             "Acknowledge multiple drill notifications atomically")
         {
             AnswerExample = AssuranceExamples.AllAcknowledged,
-            Codes = ["not_found"],
+            Codes = [ApiError.NotFound],
             BodyExample = """{"acknowledged_by":"release-manager","routes":[{"schedule_id":"payments","provider":"slack"}]}""",
         }).WithMetadata(Access.Operator);
     }

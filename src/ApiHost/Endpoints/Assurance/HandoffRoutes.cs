@@ -7,6 +7,7 @@ using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
 
@@ -34,7 +35,7 @@ internal sealed class HandoffRoutes(IGrainFactory grains, IAssuranceReader reade
             List,
             new RouteDoc("List active handoffs, newest first") { AnswerExample = $$"""{"items":[{{Example}}],"next_cursor":null}""", Query = Field.Page }
         );
-        group.Get("/{id}", Get, new RouteDoc("Get a handoff and its checks") { AnswerExample = Example, Codes = ["not_found"] });
+        group.Get("/{id}", Get, new RouteDoc("Get a handoff and its checks") { AnswerExample = Example, Codes = [ApiError.NotFound] });
         group
             .Post(
                 "",
@@ -55,7 +56,7 @@ internal sealed class HandoffRoutes(IGrainFactory grains, IAssuranceReader reade
             )
             .WithMetadata(Access.Acceptance);
         group
-            .Delete("/{id}", End, new RouteDoc("End a handoff and stop its checks") { AnswerExample = Example, Codes = ["not_found"] })
+            .Delete("/{id}", End, new RouteDoc("End a handoff and stop its checks") { AnswerExample = Example, Codes = [ApiError.NotFound] })
             .WithMetadata(Access.Operator);
     }
 
@@ -177,7 +178,7 @@ internal sealed class HandoffRoutes(IGrainFactory grains, IAssuranceReader reade
     {
         { Refusal: { } refusal } => ProblemAnswer.Write(context, refusal),
         { Json: { } json } => Answer.Bytes(context, StatusCodes.Status200OK, "application/json", Encoding.UTF8.GetBytes(json)),
-        _ => ProblemAnswer.Write(context, "not_found", "The handoff was not found."),
+        _ => ProblemAnswer.Write(context, ApiError.NotFound, "The handoff was not found."),
     };
 
     private IHandoff Handoff(TenantId tenant, string id) => grains.GetGrain<IHandoff>(AssuranceKey.Of(tenant, id));

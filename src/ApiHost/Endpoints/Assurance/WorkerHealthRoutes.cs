@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Assurance;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
 
@@ -71,7 +72,7 @@ internal sealed class WorkerHealthRoutes(IGrainFactory grains, IAssuranceReader 
             "Acknowledge a worker health alert")
         {
             AnswerExample = AssuranceExamples.Acknowledged,
-            Codes = ["not_found"],
+            Codes = [ApiError.NotFound],
             BodyExample = """{"provider":"slack","acknowledged_by":"release-manager"}""",
         }).WithMetadata(Access.Operator);
     }

@@ -7,6 +7,7 @@ using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.BreakGlass;
 
@@ -35,7 +36,7 @@ internal sealed class BreakGlassRoutes(
                     AnswerExample = Example,
                     Body = new("BreakGlassRequest", static body => Asked(body)),
                     BodyExample = """{"ticket_id":"INC-1","reason":"both approvers are unreachable","hours":2}""",
-                    Codes = ["review_open"],
+                    Codes = [ApiError.ReviewOpen],
                     Idempotent = true,
                 }
             )
@@ -50,7 +51,7 @@ internal sealed class BreakGlassRoutes(
                     AnswerExample = Example,
                     Body = BodyDoc.Empty,
                     BodyExample = "{}",
-                    Codes = ["self_confirm", "review_open", "already_confirmed", "break_glass_over"],
+                    Codes = [ApiError.SelfConfirm, ApiError.ReviewOpen, ApiError.AlreadyConfirmed, ApiError.BreakGlassOver],
                     Idempotent = true,
                 }
             )
@@ -65,7 +66,7 @@ internal sealed class BreakGlassRoutes(
                     AnswerExample = Example,
                     Body = new("BreakGlassReview", static body => Notes(body)),
                     BodyExample = """{"notes":"used once for INC-1, as agreed"}""",
-                    Codes = ["self_review", "already_reviewed", "nothing_to_review"],
+                    Codes = [ApiError.SelfReview, ApiError.AlreadyReviewed, ApiError.NothingToReview],
                     Idempotent = true,
                 }
             )
@@ -90,7 +91,7 @@ internal sealed class BreakGlassRoutes(
         if (await reader.Find(Caller.Of(context).Actor.Tenant, Id(context), context.RequestAborted) is { } item)
             await Answer.Json(context, StatusCodes.Status200OK, await scope.RestrictAsync(context, item.At(time.GetUtcNow())));
         else
-            await ProblemAnswer.Write(context, "not_found", "The break-glass request was not found.");
+            await ProblemAnswer.Write(context, ApiError.NotFound, "The break-glass request was not found.");
     }
 
     private async Task Ask(HttpContext context)

@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Wire;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Changes;
@@ -46,7 +47,8 @@ internal sealed class ChangeRoutes(
         var subject = (caller.Actor.Tenant, caller.Actor.Subject);
         if (!Enter(subject))
         {
-            await ProblemAnswer.Write(context, "rate_limited", $"You have reached the limit of {MostOfSubject} open event streams on this server.");
+            await ProblemAnswer.Write(context, ApiError.RateLimited,
+                $"You have reached the limit of {MostOfSubject} open event streams on this server.");
             return;
         }
 

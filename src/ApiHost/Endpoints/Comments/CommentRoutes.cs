@@ -10,6 +10,7 @@ using Cavra.Actors.Comments;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Comments;
 
@@ -54,7 +55,7 @@ internal sealed class CommentRoutes(
                 Answer = typeof(RunComment),
                 Body = new("CommentRequest", static body => Said(body)),
                 BodyExample = """{"text":"the volume was full again; INC-4712 is for the cause"}""",
-                Codes = ["too_many_comments"],
+                Codes = [ApiError.TooManyComments],
                 Idempotent = true,
             })
             .WithMetadata(Access.Comment);
@@ -63,7 +64,7 @@ internal sealed class CommentRoutes(
                 "Withdraw your own comment. The text is removed, but a record of the comment remains")
             {
                 Answer = typeof(RunComment),
-                Codes = ["not_author"],
+                Codes = [ApiError.NotAuthor],
             })
             .WithMetadata(Access.Comment);
     }

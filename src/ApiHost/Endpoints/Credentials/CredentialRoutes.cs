@@ -64,7 +64,7 @@ internal sealed class CredentialRoutes(
                         new("vault_path", "Vault: secret path within the mount, or the database role"),
                         new("vault_field", "Vault KV: the field to read from the secret"),
                     ],
-                    Codes = ["insecure_transport", "version_conflict", "credential_store"],
+                    Codes = [ApiError.InsecureTransport, ApiError.VersionConflict, ApiError.CredentialStore],
                 }
             )
             .WithMetadata(Access.Admin);
@@ -76,7 +76,7 @@ internal sealed class CredentialRoutes(
                 {
                     Answer = typeof(Credential),
                     Query = [new("scope", "Delete only the value for this environment", false, Field.OneOf(WireNames<TargetEnvironment>.All))],
-                    Codes = ["version_conflict"],
+                    Codes = [ApiError.VersionConflict],
                 }
             )
             .WithMetadata(Access.Admin);
@@ -121,7 +121,7 @@ internal sealed class CredentialRoutes(
         }
         catch (Exception e) when (e is SealedValueException or SecretMemoryException)
         {
-            await ProblemAnswer.Write(context, "credential_store", e.Message);
+            await ProblemAnswer.Write(context, ApiError.CredentialStore, e.Message);
         }
         finally
         {
@@ -149,7 +149,7 @@ internal sealed class CredentialRoutes(
     internal static async ValueTask<bool> IsPrivate(HttpContext context)
     {
         if (context.Request.IsHttps || context.Connection.RemoteIpAddress is not { } peer || IPAddress.IsLoopback(peer)) return true;
-        await ProblemAnswer.Write(context, "insecure_transport", "Credentials can be sent only over TLS or from the server's own machine.");
+        await ProblemAnswer.Write(context, ApiError.InsecureTransport, "Credentials can be sent only over TLS or from the server's own machine.");
         return false;
     }
 

@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Credentials.Memory;
 using Cavra.Actors.Credentials.Sealed;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Credentials;
 
@@ -25,7 +26,7 @@ internal sealed class RekeyRoute(CredentialEditor editor)
                     Body = BodyDoc.Empty,
                     BodyExample = "{}",
                     AnswerExample = """{"key_id":"5f0c1b7a90d2e344","sealed":12,"left":0}""",
-                    Codes = ["credential_store"],
+                    Codes = [ApiError.CredentialStore],
                 }
             );
 
@@ -47,7 +48,7 @@ internal sealed class RekeyRoute(CredentialEditor editor)
         }
         catch (Exception e) when (e is SealedValueException or SecretMemoryException)
         {
-            await ProblemAnswer.Write(context, "credential_store", e.Message);
+            await ProblemAnswer.Write(context, ApiError.CredentialStore, e.Message);
         }
     }
 }

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text.Unicode;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Credentials.Memory;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Credentials;
 
@@ -20,7 +21,7 @@ internal static class SecretBody
     {
         if (context.Request.ContentType is not "application/octet-stream")
         {
-            await ProblemAnswer.Write(context, "unsupported_media_type",
+            await ProblemAnswer.Write(context, ApiError.UnsupportedMediaType,
                 "Send the value as raw bytes with the content type application/octet-stream.");
             return null;
         }
@@ -30,7 +31,7 @@ internal static class SecretBody
         if (filled > SecretBuffer.LargestSecret)
         {
             buffer.Wipe();
-            await ProblemAnswer.Write(context, "body_too_large", $"The value exceeds the limit of {SecretBuffer.LargestSecret} bytes.");
+            await ProblemAnswer.Write(context, ApiError.BodyTooLarge, $"The value exceeds the limit of {SecretBuffer.LargestSecret} bytes.");
             return null;
         }
 

@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.SampleData;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Demo;
 
@@ -88,7 +89,7 @@ internal sealed class HistoryRoutes(MadeUpHistory history, IMadeUpRuns runs, Api
     {
         // The history belongs to the tenant of the development identities.
         if (settings.IsDevelopment && Caller.Of(context).Actor.Tenant == MadeUpHistory.Tenant) return true;
-        await ProblemAnswer.Write(context, "not_found", "Sample data is available only in the demo tenant of a development instance.");
+        await ProblemAnswer.Write(context, ApiError.NotFound, "Sample data is available only in the demo tenant of a development instance.");
         return false;
     }
 }

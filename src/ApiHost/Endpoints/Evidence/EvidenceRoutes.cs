@@ -10,6 +10,7 @@ using Cavra.Actors.Evidence.Signing;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
 
@@ -72,7 +73,7 @@ internal sealed class EvidenceRoutes(
         }
         catch (IOException e)
         {
-            await ProblemAnswer.Write(context, "unavailable", $"Failed to read the archived evidence at {archived.Location}: {e.Message}");
+            await ProblemAnswer.Write(context, ApiError.Unavailable, $"Failed to read the archived evidence at {archived.Location}: {e.Message}");
             return;
         }
 
@@ -105,7 +106,7 @@ internal sealed class EvidenceRoutes(
         }
         catch (IOException e) when (e is not EvidenceSigningException)
         {
-            await ProblemAnswer.Write(context, "unavailable",
+            await ProblemAnswer.Write(context, ApiError.Unavailable,
                 "Failed to anchor the hash chain: the disk that holds the data directory is full or faulty.");
             return null;
         }

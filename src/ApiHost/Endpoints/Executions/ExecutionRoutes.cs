@@ -38,11 +38,14 @@ internal sealed class ExecutionRoutes(
         new("host", "Include only runs that ran on this inventory host in the last 30 days"),
         new("text", "Search the ticket, runbook ID, runbook title and requester for this text"),
     ];
-    private static readonly string[] CreateCodes =
+    private static readonly ApiError[] CreateCodes =
     [
-        "runbook_not_found", "ticket_busy", "validation_mode_not_allowed", "inputs_invalid", "quorum_unsatisfiable", "runbook_not_derivable",
-        "condition_too_costly", "emergency_refused", "environment_profile_not_derivable", "policy_denied", "rollback_required",
-        "environment_not_allowed", "unknown_credential", "credential_scope", "hosts_invalid", "idempotency_key_reused", "idempotency_in_progress",
+        ApiError.RunbookNotFound, ApiError.TicketBusy, ApiError.ValidationModeNotAllowed, ApiError.InputsInvalid, ApiError.QuorumUnsatisfiable,
+        ApiError.RunbookNotDerivable,
+        ApiError.ConditionTooCostly, ApiError.EmergencyRefused, ApiError.EnvironmentProfileNotDerivable, ApiError.PolicyDenied,
+        ApiError.RollbackRequired,
+        ApiError.EnvironmentNotAllowed, ApiError.UnknownCredential, ApiError.CredentialScope, ApiError.HostsInvalid,
+        ApiError.IdempotencyKeyReused, ApiError.IdempotencyInProgress,
     ];
 
     /// <summary>Maps the routes.</summary>
@@ -63,7 +66,7 @@ internal sealed class ExecutionRoutes(
                 {
                     Status = 101,
                     Query = [new("last_event_id", "Resume after this event ID", Schema: Field.Integer)],
-                    Codes = ["origin_not_allowed"],
+                    Codes = [ApiError.OriginNotAllowed],
                 }
             );
     }
@@ -94,7 +97,10 @@ internal sealed class ExecutionRoutes(
                     Body = new("PreviewRequest", static body => PreviewExecution.Read(body, Nobody)),
                     BodyExample = PlanFields.Example,
                     Answer = typeof(PreviewSheet),
-                    Codes = ["runbook_not_found", "runbook_not_derivable", "environment_profile_not_derivable", "inputs_invalid"],
+                    Codes =
+                    [
+                        ApiError.RunbookNotFound, ApiError.RunbookNotDerivable, ApiError.EnvironmentProfileNotDerivable, ApiError.InputsInvalid,
+                    ],
                 }
             )
             .WithMetadata(Access.Plans);
@@ -107,19 +113,24 @@ internal sealed class ExecutionRoutes(
             BodyExample = """{"step_number":2,"approved":true,"notes":"checked the volume"}""",
             Codes =
             [
-                "self_approval", "role_not_held", "not_eligible", "no_such_step", "already_decided", "not_awaiting_approval", "digest_mismatch",
-                "already_voted", "approval_expired", "already_ended",
+                ApiError.SelfApproval, ApiError.RoleNotHeld, ApiError.NotEligible, ApiError.NoSuchStep, ApiError.AlreadyDecided,
+                ApiError.NotAwaitingApproval, ApiError.DigestMismatch,
+                ApiError.AlreadyVoted, ApiError.ApprovalExpired, ApiError.AlreadyEnded,
             ],
         }).WithMetadata(Access.Vote);
         Command("directive", SessionCommands.Directive, new("Resume, retry, roll back or cancel a paused run")
         {
             BodyExample = """{"directive":"retry","reason":"the volume is mounted again"}""",
-            Codes = ["not_paused", "already_ended"],
+            Codes = [ApiError.NotPaused, ApiError.AlreadyEnded],
         }).WithMetadata(Access.Operator);
         Command("answer", SessionCommands.AnswerStep, new("Answer a manual step, or mark it as failed")
         {
             BodyExample = """{"step_number":3,"answer":"yes","values":{"host":"web-2"}}""",
-            Codes = ["no_question", "no_such_step", "not_eligible", "answer_invalid", "self_approval", "already_ended"],
+            Codes =
+            [
+                ApiError.NoQuestion, ApiError.NoSuchStep, ApiError.NotEligible, ApiError.AnswerInvalid, ApiError.SelfApproval,
+                ApiError.AlreadyEnded,
+            ],
         }).WithMetadata(Access.Answer);
         Command("pause", SessionCommands.Pause, WithReason("Pause a run before its next step or host")).WithMetadata(Access.Operator);
         Command("cancel", SessionCommands.Cancel, WithReason("Cancel a run. Any running processes are killed")).WithMetadata(Access.Operator);
@@ -136,7 +147,8 @@ internal sealed class ExecutionRoutes(
             });
     }
 
-    private static RouteDoc WithReason(string summary) => new(summary) { BodyExample = """{"reason":"wrong volume"}""", Codes = ["already_ended"] };
+    private static RouteDoc WithReason(string summary) =>
+        new(summary) { BodyExample = """{"reason":"wrong volume"}""", Codes = [ApiError.AlreadyEnded] };
 
     private void Reads(IEndpointRouteBuilder group)
     {
@@ -188,7 +200,7 @@ internal sealed class ExecutionRoutes(
             {
                 Answer = typeof(SessionView),
                 Query = [new("at", "Return the state of the run as of this event", Schema: Field.Integer)],
-                Codes = ["no_such_event", "session_archived"],
+                Codes = [ApiError.NoSuchEvent, ApiError.SessionArchived],
             }
         );
         group.Get("/{id}/why", read.Why, new RouteDoc("Explain why a run is blocked") { Answer = typeof(WhyView) });
@@ -205,7 +217,7 @@ internal sealed class ExecutionRoutes(
                     new("offset", "The byte offset to start from", Schema: Field.Integer),
                     new("limit", "Maximum number of bytes to return", Schema: Field.Integer),
                 ],
-                Codes = ["no_such_step", "no_such_host", "session_archived"],
+                Codes = [ApiError.NoSuchStep, ApiError.NoSuchHost, ApiError.SessionArchived],
             }
         );
         group.Get(

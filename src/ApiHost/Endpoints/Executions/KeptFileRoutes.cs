@@ -5,6 +5,7 @@ using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 using Microsoft.Net.Http.Headers;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
@@ -28,7 +29,7 @@ internal sealed class KeptFileRoutes(OwnSession own, IKeptFileStore kept, IReten
                 AnswerType = "application/octet-stream",
                 Query = [new("name", "The artifact name, if several artifacts have the same content"), new("host",
                     "The artifact's host, if several artifacts have the same content")],
-                Codes = ["no_such_file", "session_archived", "range_not_satisfiable"],
+                Codes = [ApiError.NoSuchFile, ApiError.SessionArchived, ApiError.RangeNotSatisfiable],
             }
         );
     }
@@ -47,7 +48,7 @@ internal sealed class KeptFileRoutes(OwnSession own, IKeptFileStore kept, IReten
         var file = FilesOf(view).FirstOrDefault(f => f.Sha256 == digest && (name ?? f.Name) == f.Name && (host ?? f.Host) == f.Host);
         if (file is null)
         {
-            await ProblemAnswer.Write(context, "no_such_file", "The artifact was not found in this run.");
+            await ProblemAnswer.Write(context, ApiError.NoSuchFile, "The artifact was not found in this run.");
             return;
         }
 
@@ -57,7 +58,7 @@ internal sealed class KeptFileRoutes(OwnSession own, IKeptFileStore kept, IReten
         else if (await retention.Find(view.TenantId, view.SessionId, context.RequestAborted) is { Stage: > RetentionStage.Archived } archive)
             await ArchivedAnswer.Write(context, archive, "The artifacts");
         else
-            await ProblemAnswer.Write(context, "no_such_file", "The content of this artifact is not stored.");
+            await ProblemAnswer.Write(context, ApiError.NoSuchFile, "The content of this artifact is not stored.");
     }
 
     private async Task Send(HttpContext context, KeptFileId id, KeptFileAnswer file, long size)
@@ -65,7 +66,7 @@ internal sealed class KeptFileRoutes(OwnSession own, IKeptFileStore kept, IReten
         if (Range(context, id, size) is not var (from, to))
         {
             context.Response.Headers.ContentRange = $"bytes */{size}";
-            await ProblemAnswer.Write(context, "range_not_satisfiable", $"The file size is {size} bytes.");
+            await ProblemAnswer.Write(context, ApiError.RangeNotSatisfiable, $"The file size is {size} bytes.");
             return;
         }
 

@@ -5,6 +5,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
@@ -58,6 +59,6 @@ internal sealed class OwnSession(IGrainFactory grains, ISessionReader reader)
                 .Find(Caller.Of(context).Actor.Tenant, new(id), context.RequestAborted) is { } archive)
             await ArchivedAnswer.Write(context, archive, "The events");
         else
-            await ProblemAnswer.Write(context, "not_found", None);
+            await ProblemAnswer.Write(context, ApiError.NotFound, None);
     }
 }

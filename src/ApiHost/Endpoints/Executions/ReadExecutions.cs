@@ -8,6 +8,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
@@ -77,7 +78,7 @@ internal sealed class ReadExecutions(
         {
             if (await own.Head(context) is not { } head) return;
             var past = await reader.ViewAt(head.TenantId, head.SessionId, at.Value, context.RequestAborted);
-            if (past is null) await ProblemAnswer.Write(context, "no_such_event",
+            if (past is null) await ProblemAnswer.Write(context, ApiError.NoSuchEvent,
                 $"The event was not found. This run has events 1 to {head.LastEventSeq}.");
             else await Answer.Json(context, StatusCodes.Status200OK, await own.WithOutputs(past, context.RequestAborted));
             return;
@@ -116,13 +117,13 @@ internal sealed class ReadExecutions(
             || step > view.Steps.Length
         )
         {
-            await ProblemAnswer.Write(context, "no_such_step", $"The step was not found. This run has steps 1 to {view.Steps.Length}.");
+            await ProblemAnswer.Write(context, ApiError.NoSuchStep, $"The step was not found. This run has steps 1 to {view.Steps.Length}.");
             return;
         }
 
         if (host is not null && HostProblem(view.Steps[step - 1], host) is { } problem)
         {
-            await ProblemAnswer.Write(context, "no_such_host", problem);
+            await ProblemAnswer.Write(context, ApiError.NoSuchHost, problem);
             return;
         }
 

@@ -6,6 +6,7 @@ using Cavra.Actors.Application.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
@@ -108,7 +109,7 @@ internal sealed class SessionCommands(
         var outcome = await votes.AuthorizeAsync(vote, session);
         if (outcome.Refusal is not { } refusal) return outcome.Item;
         // The edge audit skips this code, because normally the run records it.
-        if (refusal.Code == "self_approval") await audit.Forbidden(context, vote.Actor, refusal.Code);
+        if (refusal.Code == ApiError.SelfApproval) await audit.Forbidden(context, vote.Actor, refusal.Code);
         await ProblemAnswer.Write(context, refusal);
         return null;
     }

@@ -31,7 +31,7 @@ internal sealed class HookMetrics
 
     /// <summary>A delivery that was turned away.</summary>
     /// <param name="code">The problem's code.</param>
-    public void Refused(Hook hook, string code) => Count(hook, code == "unauthorized" ? code : "malformed");
+    public void Refused(Hook hook, string code) => Count(hook, code == ApiError.Unauthorized ? code : "malformed");
 
     private void Count(Hook hook, string result)
     {

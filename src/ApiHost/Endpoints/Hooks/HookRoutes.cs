@@ -7,6 +7,7 @@ using Cavra.Actors.Application.Hooks;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 
@@ -74,21 +75,21 @@ internal sealed class HookRoutes(
             Answer = typeof(SavedHook),
             Body = new("HookRequest", static body => HookBody.Read("", body)),
             BodyExample = HookBody.Example,
-            Codes = ["version_conflict", "hooks_full", "insecure_transport"],
+            Codes = [ApiError.VersionConflict, ApiError.HooksFull, ApiError.InsecureTransport],
         }).WithMetadata(Access.Admin);
         group.Post("/{id}/secret", Rotate, new RouteDoc("Rotate a webhook's secret. The old secret stops working immediately")
         {
             Answer = typeof(SavedHook),
             Body = new("HookSecretRequest", static body => HookBody.SecretOf(body)),
             BodyExample = "{}",
-            Codes = ["version_conflict", "insecure_transport"],
+            Codes = [ApiError.VersionConflict, ApiError.InsecureTransport],
         }).WithMetadata(Access.Admin);
         group.Delete("/{id}/waiting", Drop, new RouteDoc("Discard all queued alerts without starting their runs") { Answer = typeof(DroppedAlerts) })
             .WithMetadata(Access.Admin);
         group.Delete("/{id}", Remove, new RouteDoc("Delete a webhook and its deliveries. Its active runs continue")
         {
             Answer = typeof(Hook),
-            Codes = ["version_conflict"],
+            Codes = [ApiError.VersionConflict],
         }).WithMetadata(Access.Admin);
     }
 

@@ -2,6 +2,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Hooks;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 
@@ -11,8 +12,6 @@ namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 /// </summary>
 internal static class HookStartCheck
 {
-    private const string NoEnvironment = "environment_profile_not_derivable";
-
     /// <summary>Notes the fields that are wrong in the body.</summary>
     public static async Task Run(IGrainFactory grains, Actor actor, Hook hook, JsonBody body)
     {
@@ -30,7 +29,7 @@ internal static class HookStartCheck
                 DerivesProfile = true,
             };
             var reply = await catalog.Plan(asked);
-            if (reply.Problems.FirstOrDefault(p => p.Code == NoEnvironment) is { } problem)
+            if (reply.Problems.FirstOrDefault(p => p.Code == ApiError.EnvironmentProfileNotDerivable) is { } problem)
                 body.Fail($"rules[{index}].environment_profile", problem.Detail);
         }
     }

@@ -34,14 +34,14 @@ internal sealed class ReceiveDelivery(
         if (hooks.Find(context.Request.RouteValues["id"] as string ?? "") is not { } hook)
         {
             audit.Unauthorized(context);
-            await ProblemAnswer.Write(context, "not_found", "No webhook exists at this URL.");
+            await ProblemAnswer.Write(context, ApiError.NotFound, "No webhook exists at this URL.");
             return;
         }
 
         try
         {
             if (Interlocked.Increment(ref _atOnce) > MaxAtOnce)
-                await ProblemAnswer.Write(context, "overloaded", "Too many concurrent deliveries. Retry this delivery.");
+                await ProblemAnswer.Write(context, ApiError.Overloaded, "Too many concurrent deliveries. Retry this delivery.");
             else await Receive(context, hook);
         }
         finally
@@ -64,7 +64,7 @@ internal sealed class ReceiveDelivery(
     {
         var ip = Caller.AddressOf(context);
         var actor = HookCaller.ActorOf(hook.Hook, ip);
-        async Task Refuse(HttpContext _, string code, string detail)
+        async Task Refuse(HttpContext _, ApiError code, string detail)
         {
             metrics.Refused(hook.Hook, code);
             await audit.Forbidden(context, actor, code, detail);
@@ -74,7 +74,7 @@ internal sealed class ReceiveDelivery(
         var signs = HookSecrets.SignsBodies(hook.Hook.Kind);
         if (!signs && DeliveryCheck.PasswordProblem(context.Request, hook) is { } wrong)
         {
-            await Refuse(context, "unauthorized", wrong);
+            await Refuse(context, ApiError.Unauthorized, wrong);
             return;
         }
 
@@ -82,7 +82,7 @@ internal sealed class ReceiveDelivery(
         var signature = signs ? check.Signature(context.Request, hook, body.Span) : default;
         if (signature.Problem is { } unsigned)
         {
-            await Refuse(context, "unauthorized", unsigned);
+            await Refuse(context, ApiError.Unauthorized, unsigned);
             return;
         }
 
@@ -90,7 +90,8 @@ internal sealed class ReceiveDelivery(
         var read = document is null ? null : AlertReader.Read(hook.Hook.Kind, document.RootElement, signature.SignedAt);
         if (read is not { Problem: null })
         {
-            await Refuse(context, "malformed_body", problem ?? $"The body is not a valid {hook.Hook.Kind.WireName()} payload: {read!.Problem}.");
+            await Refuse(context, ApiError.MalformedBody,
+                problem ?? $"The body is not a valid {hook.Hook.Kind.WireName()} payload: {read!.Problem}.");
             return;
         }
 

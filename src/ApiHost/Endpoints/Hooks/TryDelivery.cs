@@ -24,7 +24,7 @@ internal sealed class TryDelivery(ReceiveDelivery deliveries, IGrainFactory grai
         if (read is not { Problem: null })
         {
             problem ??= $"The body is not a valid {WireNames<HookKind>.Name(hook.Kind)} payload: {read!.Problem}.";
-            await ProblemAnswer.Write(context, "malformed_body", problem);
+            await ProblemAnswer.Write(context, ApiError.MalformedBody, problem);
             return;
         }
 
@@ -72,7 +72,7 @@ internal sealed class TryDelivery(ReceiveDelivery deliveries, IGrainFactory grai
         };
         if (reply.Problems.Length > 0 && !isBroken) return Refused(shown, reply.Problems[0]);
         return await sessions.LiveSession(hook.Tenant, run.TicketId, cancellationToken) is { } live
-            ? Refused(shown, Refusal.Of("ticket_busy",
+            ? Refused(shown, Refusal.Of(ApiError.TicketBusy,
                 $"The ticket already has an active run ({live}). An alert can join an existing run only if the same alert started it."))
             : shown with { Outcome = AlertOutcome.Started };
     }

@@ -53,16 +53,20 @@ internal sealed class HostRoutes(IRegistryDirectory<InventoryHost> directory, Ho
         {
             Answer = typeof(InventoryHost),
             Body = new("HostRequest", static body => HostBody.Read("", body)),
-            Codes = ["version_conflict", "jump_host_invalid", "inventory_full", "unknown_credential", "credential_scope"],
+            Codes =
+            [
+                ApiError.VersionConflict, ApiError.JumpHostInvalid, ApiError.InventoryFull, ApiError.UnknownCredential, ApiError.CredentialScope,
+            ],
         }).WithMetadata(Access.Admin);
-        group.Delete("/{id}", Remove, new RouteDoc("Delete a host") { Answer = typeof(InventoryHost), Codes = ["host_in_use", "version_conflict"] })
+        group.Delete("/{id}", Remove,
+                new RouteDoc("Delete a host") { Answer = typeof(InventoryHost), Codes = [ApiError.HostInUse, ApiError.VersionConflict] })
             .WithMetadata(Access.Admin);
         group.Post("/import", Import, new RouteDoc("Import hosts from a file in a single transaction")
         {
             Answer = typeof(HostImportAnswer),
             BodyTypes = ["application/octet-stream"],
             Query = HostImportQuery.Fields,
-            Codes = ["hosts_not_imported"],
+            Codes = [ApiError.HostsNotImported],
         }).WithMetadata(Access.Admin);
     }
 
@@ -103,7 +107,7 @@ internal sealed class HostRoutes(IRegistryDirectory<InventoryHost> directory, Ho
         var actor = Caller.Of(context).Actor;
         if (Find(context) is null && (await history.Read(actor.Tenant, Named.NameOf(context), false, 1, null, context.RequestAborted)).Items.IsEmpty)
         {
-            await ProblemAnswer.Write(context, "not_found", "The host was not found.");
+            await ProblemAnswer.Write(context, ApiError.NotFound, "The host was not found.");
             return;
         }
 
@@ -135,7 +139,7 @@ internal sealed class HostRoutes(IRegistryDirectory<InventoryHost> directory, Ho
         var plan = await editor.Import(file, options, isDryRun, Named.AuthorOf(context));
         if (plan.Problems.Length > 0)
         {
-            await ProblemAnswer.Write(context, "hosts_not_imported", string.Join('\n', plan.Problems));
+            await ProblemAnswer.Write(context, ApiError.HostsNotImported, string.Join('\n', plan.Problems));
             return;
         }
 

@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Inputs;
 
@@ -21,7 +22,7 @@ internal sealed class InputFileRoutes(IInputFileStore files)
                     Answer = typeof(InputFileAnswer),
                     BodyTypes = ["application/octet-stream"],
                     Query = [new("name", "The file name", true)],
-                    Codes = ["file_too_large", "files_full"],
+                    Codes = [ApiError.FileTooLarge, ApiError.FilesFull],
                 }
             )
             .WithMetadata(Access.Plans);
@@ -32,14 +33,14 @@ internal sealed class InputFileRoutes(IInputFileStore files)
         var name = query.Text("name") ?? "";
         if (!InputFile.IsName(name)) query.Fail<string>("name",
             $"must be a file name of at most {InputFile.MaxName} characters, without a directory");
-        if (!await query.IsGood() || await FileBody.Read(context, InputFile.MaxBytes, "file_too_large") is not { } bytes) return;
+        if (!await query.IsGood() || await FileBody.Read(context, InputFile.MaxBytes, ApiError.FileTooLarge) is not { } bytes) return;
         var digest = Convert.ToHexStringLower(SHA256.HashData(bytes));
         if (await files.Save(Caller.Of(context).Actor.Tenant, digest, bytes, context.RequestAborted))
             await Answer.Json(context, StatusCodes.Status201Created, new InputFileAnswer(name, bytes.Length, digest));
         else
             await ProblemAnswer.Write(
                 context,
-                "files_full",
+                ApiError.FilesFull,
                 "The storage limit for input files has been reached. Files are deleted 30 days after their last use."
             );
     }

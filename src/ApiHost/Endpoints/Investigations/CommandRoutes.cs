@@ -9,6 +9,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 
@@ -24,10 +25,12 @@ internal sealed class CommandRoutes(
     private const int MaxHosts = 100;
     private const int MaxName = 256;
 
-    private static readonly string[] Codes =
+    private static readonly ApiError[] Codes =
     [
-        "investigation_closed", "not_paused", "changes_held_targets", "runbook_not_found", "inputs_invalid", "quorum_unsatisfiable", "policy_denied",
-        "rollback_required", "hosts_invalid", "idempotency_key_reused", "idempotency_in_progress", CommandSecrets.Code,
+        ApiError.InvestigationClosed, ApiError.NotPaused, ApiError.ChangesHeldTargets, ApiError.RunbookNotFound, ApiError.InputsInvalid,
+        ApiError.QuorumUnsatisfiable, ApiError.PolicyDenied,
+        ApiError.RollbackRequired, ApiError.HostsInvalid, ApiError.IdempotencyKeyReused, ApiError.IdempotencyInProgress,
+        ApiError.SecretInCommand,
     ];
 
     /// <summary>What a command belongs to.</summary>
@@ -64,7 +67,10 @@ internal sealed class CommandRoutes(
             Answer = typeof(PreviewSheet),
             Body = new("CommandOfHandPreview", static body => Read(body)),
             BodyExample = Example,
-            Codes = ["investigation_closed", "not_paused", "runbook_not_found", "inputs_invalid", CommandSecrets.Code],
+            Codes =
+            [
+                ApiError.InvestigationClosed, ApiError.NotPaused, ApiError.RunbookNotFound, ApiError.InputsInvalid, ApiError.SecretInCommand,
+            ],
         }).WithMetadata(Access.Operator);
     }
 

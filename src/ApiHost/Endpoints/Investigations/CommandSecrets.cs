@@ -7,9 +7,6 @@ namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 /// <summary>Refuses typed commands that contain a secret. The refusal names the position, never the value.</summary>
 internal static class CommandSecrets
 {
-    /// <summary>The error code.</summary>
-    public const string Code = "secret_in_command";
-
     private const string Fix = "Commands are stored and shown to other users. Store the secret as a credential (cavra credential put) "
         + "and use it in a runbook (cavra do --use), or read it from a file on the host. "
         + "If the value is not a secret, end the line with '# gitleaks:allow'.";
@@ -31,7 +28,7 @@ internal static class CommandSecrets
     {
         if (text is null || TypedSecret.Find(text, rules) is not { } secret) return null;
         var problem = $"contains a secret at line {secret.Line}, column {secret.Column} (redaction rule '{secret.Rule}')";
-        return Refusal.Of(Code, $"{field} {problem}. {Fix}") with
+        return Refusal.Of(ApiError.SecretInCommand, $"{field} {problem}. {Fix}") with
         {
             Errors = ImmutableSortedDictionary<string, ImmutableArray<string>>.Empty.Add(field, [problem]),
         };

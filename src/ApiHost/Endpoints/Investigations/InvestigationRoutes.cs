@@ -10,6 +10,7 @@ using Cavra.Actors.Policy.Pages;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 
@@ -41,7 +42,7 @@ internal sealed class InvestigationRoutes(
             Answer = typeof(Investigation),
             Body = new("InvestigationRequest", static body => Read(body)),
             BodyExample = """{"ticket_id":"INC-204","environment_profile":"prod-standard","reason":"checkout is slow"}""",
-            Codes = ["cluster_upgrading"],
+            Codes = [ApiError.ClusterUpgrading],
         }).WithMetadata(Access.Operator);
         group.Get("/{id}", Get, new RouteDoc("Get an investigation and its Markdown runbook") { Answer = typeof(Investigation) });
         group.Get("/{id}/findings", Findings, new RouteDoc(
@@ -54,7 +55,7 @@ internal sealed class InvestigationRoutes(
             Answer = typeof(Investigation),
             Body = new("InvestigationOutcome", static body => Outcome(body)),
             BodyExample = """{"outcome":"old logs compressed"}""",
-            Codes = ["investigation_closed", "commands_running"],
+            Codes = [ApiError.InvestigationClosed, ApiError.CommandsRunning],
         }).WithMetadata(Access.Operator);
         group.Get("/{id}/evidence", Evidence, new RouteDoc("Download signed evidence for all commands in an investigation")
         {

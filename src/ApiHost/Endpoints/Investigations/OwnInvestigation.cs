@@ -2,6 +2,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Application.Investigations;
 using Cavra.Actors.Investigations;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 
@@ -15,7 +16,7 @@ internal sealed class OwnInvestigation(IInvestigations investigations, Investiga
         var isNumber = long.TryParse(context.Request.RouteValues["id"] as string, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && id > 0;
         if (!isNumber || await investigations.Find(actor.Tenant, new(id), context.RequestAborted) is not { } found)
         {
-            await ProblemAnswer.Write(context, "not_found", "The investigation was not found.");
+            await ProblemAnswer.Write(context, ApiError.NotFound, "The investigation was not found.");
             return null;
         }
 

@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Notifications;
 
@@ -89,5 +90,5 @@ internal sealed class NotificationRoutes(INotificationLog log, IdempotentRequest
         });
     }
 
-    private static Task Missing(HttpContext context) => ProblemAnswer.Write(context, "not_found", "The notification was not found.");
+    private static Task Missing(HttpContext context) => ProblemAnswer.Write(context, ApiError.NotFound, "The notification was not found.");
 }

@@ -10,6 +10,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks.Approvals;
 using Cavra.Actors.Subjects;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.People;
 
@@ -95,10 +96,11 @@ internal sealed class PeopleRoutes(ISubjectDirectory directory, ApiSettings sett
 
     private static string Words(string obstacle, OpenApproval open, string person) => obstacle switch
     {
-        "forbidden" => "the approver role",
-        "self_approval" when Eligibility.HasSuppliedValue(open, person) => "a different person, because the step depends on this person's answer",
-        "self_approval" => "a different person (requesters cannot approve their own runs)",
-        "already_voted" => "nothing (already voted)",
+        _ when obstacle == ApiError.Forbidden => "the approver role",
+        _ when obstacle == ApiError.SelfApproval && Eligibility.HasSuppliedValue(open, person) =>
+            "a different person, because the step depends on this person's answer",
+        _ when obstacle == ApiError.SelfApproval => "a different person (requesters cannot approve their own runs)",
+        _ when obstacle == ApiError.AlreadyVoted => "nothing (already voted)",
         _ => $"one of the required roles or groups: {open.Quorum}",
     };
 

@@ -38,25 +38,29 @@ internal sealed class PolicyProposalRoutes(IPolicyProposals proposals, PolicyPro
                     Answer = typeof(PolicyProposal),
                     Body = new("PolicyProposalRequest", static body => Proposed(body)),
                     BodyExample = """{"data":"version: 1\n...","reason":"payments asked for two people"}""",
-                    Codes = ["policy_in_file", "too_many_proposals"],
+                    Codes = [ApiError.PolicyInFile, ApiError.TooManyProposals],
                 }
             )
             .WithMetadata(Access.Admin);
         group
             .Post("/{id}/accept", c => Decide(c, ProposalState.Accepted), Decision(
-                "Accept a policy proposal and activate it on all servers", "policy_changed"))
+                "Accept a policy proposal and activate it on all servers", ApiError.PolicyChanged))
             .WithMetadata(Access.AdminInPerson);
         group
             .Post("/{id}/decline", c => Decide(c, ProposalState.Declined), Decision("Decline or withdraw a policy proposal"))
             .WithMetadata(Access.Admin);
     }
 
-    private static RouteDoc Decision(string summary, params string[] codes) => new(summary)
+    private static RouteDoc Decision(string summary, params ApiError[] codes) => new(summary)
     {
         Answer = typeof(PolicyProposal),
         Body = new("PolicyDecisionNotes", static body => Notes(body)),
         BodyExample = """{"notes":"as agreed"}""",
-        Codes = ["proposal_decided", .. codes.Length == 0 ? codes : [.. codes, "self_confirm", "policy_in_file", "cluster_upgrading"]],
+        Codes =
+        [
+            ApiError.ProposalDecided,
+            .. codes.Length == 0 ? codes : [.. codes, ApiError.SelfConfirm, ApiError.PolicyInFile, ApiError.ClusterUpgrading],
+        ],
     };
 
     private static (string Data, string Reason) Proposed(JsonBody body) => (
@@ -103,7 +107,7 @@ internal sealed class PolicyProposalRoutes(IPolicyProposals proposals, PolicyPro
     {
         var id = context.Request.RouteValues["id"] as string ?? "";
         var proposal = await proposals.Find(Caller.Of(context).Actor.Tenant, id, context.RequestAborted);
-        if (proposal is null) await ProblemAnswer.Write(context, "not_found", "The proposal was not found.");
+        if (proposal is null) await ProblemAnswer.Write(context, ApiError.NotFound, "The proposal was not found.");
         return proposal;
     }
 }

@@ -10,7 +10,7 @@ internal static class ArchivedAnswer
     /// <summary>Answers 410.</summary>
     public static Task Write(HttpContext context, SessionArchive archive, string what) => ProblemAnswer.Write(
         context,
-        Refusal.Of("session_archived",
+        Refusal.Of(ApiError.SessionArchived,
             $"{what} of run {archive.SessionId} were deleted by the retention policy. The evidence is archived at {archive.Location}.")
             .With("archive", archive.Location)
             .With("sha256", archive.Sha256)

@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Retention;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Retention;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Retention;
 
@@ -23,7 +24,7 @@ internal sealed class RetentionRoutes(IRetentionStore store, RetentionService se
             Answer = typeof(RetentionHold),
             Body = new("HoldRequest", static body => Held(body)),
             BodyExample = """{"ticket":"INC-4711","reason":"litigation hold 2026-14"}""",
-            Codes = ["already_held"],
+            Codes = [ApiError.AlreadyHeld],
         }).WithMetadata(Access.Admin);
         group.Delete("/holds/{id}", Lift, new RouteDoc("Release a legal hold. The ID has the form run:7 or ticket:INC-4711") { Answer = typeof(RetentionHold) })
             .WithMetadata(Access.Admin);

@@ -41,7 +41,7 @@ internal sealed class ProposalRoutes(IGrainFactory grains, IRunbookProposals pro
                     Answer = typeof(RunbookProposal),
                     Body = new("ProposalRequest", static body => Proposed(body)),
                     BodyExample = Example.Trim(),
-                    Codes = ["too_many_proposals"],
+                    Codes = [ApiError.TooManyProposals],
                 }
             )
             .WithMetadata(Access.Operator);
@@ -56,7 +56,7 @@ internal sealed class ProposalRoutes(IGrainFactory grains, IRunbookProposals pro
         Answer = typeof(RunbookProposal),
         Body = new("ProposalDecision", static body => Notes(body)),
         BodyExample = """{"notes":"thank you"}""",
-        Codes = ["proposal_decided"],
+        Codes = [ApiError.ProposalDecided],
     };
 
     private async Task List(HttpContext context)
@@ -127,7 +127,7 @@ internal sealed class ProposalRoutes(IGrainFactory grains, IRunbookProposals pro
             context.RequestAborted
         );
         if (proposal is null)
-            await ProblemAnswer.Write(context, "not_found", "The proposal was not found.");
+            await ProblemAnswer.Write(context, ApiError.NotFound, "The proposal was not found.");
         return proposal;
     }
 }

@@ -2,6 +2,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
 
@@ -21,7 +22,7 @@ internal sealed class RunbookLifeRoutes(IGrainFactory grains)
         group.Delete("/{id}", context => Change(context, RunbookLife.Removed, null), new RouteDoc("Delete a runbook that has never run")
         {
             Answer = typeof(RunbookLifeAnswer),
-            Codes = ["runbook_not_found", "runbook_used"],
+            Codes = [ApiError.RunbookNotFound, ApiError.RunbookUsed],
         }).WithMetadata(Access.Admin);
 
         void Post(string pattern, RunbookLife to, string summary) => group.Post(pattern, context => WithReason(context, to), new RouteDoc(summary)
@@ -29,7 +30,7 @@ internal sealed class RunbookLifeRoutes(IGrainFactory grains)
             Answer = typeof(RunbookLifeAnswer),
             Body = new("RunbookLifeRequest", static body => ReasonIn(body)),
             BodyExample = """{"reason":"replaced by rb-disk-pressure-2"}""",
-            Codes = ["runbook_not_found"],
+            Codes = [ApiError.RunbookNotFound],
         }).WithMetadata(Access.Admin);
     }
 
@@ -48,7 +49,8 @@ internal sealed class RunbookLifeRoutes(IGrainFactory grains)
         var (actor, id) = (Caller.ActorOf(context), context.Request.RouteValues["id"] as string ?? "");
         var change = new ChangeRunbookLife(actor, id, to, string.IsNullOrWhiteSpace(reason) ? null : reason, RequestTrace.Of(context).TraceId);
         var reply = await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).OnThisRelease(c => c.Change(change));
-        if (reply.Refusal is { Code: "runbook_not_found" }) await ProblemAnswer.Write(context, "runbook_not_found", "The runbook was not found.");
+        if (reply.Refusal?.Code == ApiError.RunbookNotFound)
+            await ProblemAnswer.Write(context, ApiError.RunbookNotFound, "The runbook was not found.");
         else if (reply.Refusal is { } refusal) await ProblemAnswer.Write(context, refusal);
         else await Answer.Json(context, StatusCodes.Status200OK, new RunbookLifeAnswer(id, to, reply.UsedBy));
     }

@@ -46,7 +46,7 @@ internal sealed class RunbookRoutes(IGrainFactory grains, ISourceDirectory sourc
                 Query = [new("version", "1, 2, ...", Schema: Field.Integer)],
                 AnswerExample =
                     """{"runbook_id":"rb-example","version":1,"digest":"...","content_type":"application/yaml","source":"...","runbook":{},"uses":[{"runbook_id":"rb-restart","version":2,"newest_version":3,"through":[]}]}""",
-                Codes = ["runbook_not_found"],
+                Codes = [ApiError.RunbookNotFound],
             }
         );
         group
@@ -65,7 +65,7 @@ internal sealed class RunbookRoutes(IGrainFactory grains, ISourceDirectory sourc
                             "PATH:SHA256 of a folder archive uploaded with POST /api/v1/input-files. Repeat for each folder that the steps use",
                             Schema: Field.Strings),
                     ],
-                    Codes = ["version_conflict", "folder_missing"],
+                    Codes = [ApiError.VersionConflict, ApiError.FolderMissing],
                 }
             )
             .WithMetadata(Access.Admin);
@@ -112,7 +112,7 @@ internal sealed class RunbookRoutes(IGrainFactory grains, ISourceDirectory sourc
         var document = await Catalog(context).Get(Id(context), version);
         if (document is null)
         {
-            await ProblemAnswer.Write(context, "runbook_not_found", "The runbook or version was not found.");
+            await ProblemAnswer.Write(context, ApiError.RunbookNotFound, "The runbook or version was not found.");
             return;
         }
 
@@ -233,14 +233,16 @@ internal sealed class RunbookRoutes(IGrainFactory grains, ISourceDirectory sourc
         });
     }
 
-    private static Refusal Invalid(ImmutableArray<RunbookProblem> problems) => new()
+    private static Refusal Invalid(ImmutableArray<RunbookProblem> problems)
     {
-        Code = "validation_failed",
-        Detail = problems.Length == 1
+        var detail = problems.Length == 1
             ? Sentence(problems[0])
-            : $"The runbook has {problems.Length} problems. See the 'problems' field for details.",
-        Errors = problems.GroupBy(p => p.Path).ToImmutableSortedDictionary(g => g.Key, g => g.Select(p => p.Message).ToImmutableArray()),
-    };
+            : $"The runbook has {problems.Length} problems. See the 'problems' field for details.";
+        return Refusal.Of(ApiError.ValidationFailed, detail) with
+        {
+            Errors = problems.GroupBy(p => p.Path).ToImmutableSortedDictionary(g => g.Key, g => g.Select(p => p.Message).ToImmutableArray()),
+        };
+    }
 
     private static string Sentence(RunbookProblem problem)
     {

@@ -10,6 +10,7 @@ using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Schedules;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Schedules;
 
@@ -52,7 +53,7 @@ internal sealed class ScheduleRoutes(
             Answer = typeof(Schedule),
             Body = new("ScheduleRequest", static body => Stored("", body)),
             BodyExample = ScheduleBody.Example,
-            Codes = ["version_conflict", "schedules_full"],
+            Codes = [ApiError.VersionConflict, ApiError.SchedulesFull],
         }).WithMetadata(Access.Acceptance);
         group.Delete("/{id}", Remove, new RouteDoc("Delete a schedule and its history. Its active runs continue") { Answer = typeof(Schedule) })
             .WithMetadata(Access.Acceptance);
@@ -67,7 +68,7 @@ internal sealed class ScheduleRoutes(
             Answer = typeof(ScheduleRun),
             Body = BodyDoc.Empty,
             BodyExample = "{}",
-            Codes = ["schedule_running", "ticket_busy", "policy_denied", "inputs_invalid", "quorum_unsatisfiable"],
+            Codes = [ApiError.ScheduleRunning, ApiError.TicketBusy, ApiError.PolicyDenied, ApiError.InputsInvalid, ApiError.QuorumUnsatisfiable],
             Idempotent = true,
         }).WithMetadata(Access.Operator);
         group.Post("/{id}/pause", Pause, new RouteDoc("Pause a schedule")

@@ -36,9 +36,9 @@ internal static class ScheduleStartCheck
 
     private static string FieldOf(string code) => code switch
     {
-        "environment_not_allowed" or "environment_profile_not_derivable" => "environment_profile",
-        "validation_mode_not_allowed" => "validation_mode",
-        "inputs_invalid" => "inputs",
+        _ when ApiError.IsAnyOf(code, ApiError.EnvironmentNotAllowed, ApiError.EnvironmentProfileNotDerivable) => "environment_profile",
+        _ when code == ApiError.ValidationModeNotAllowed => "validation_mode",
+        _ when code == ApiError.InputsInvalid => "inputs",
         _ => "runbook_id",
     };
 }

@@ -5,6 +5,7 @@ using Cavra.Actors.Application.Sources;
 using Cavra.Actors.Domain.Sources;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sources;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Sources;
 
@@ -37,14 +38,14 @@ internal sealed class SourceRoutes(ISourceStore store, ISourceDirectory director
             Answer = typeof(RunbookSource),
             Body = new("SourceRequest", static body => SourceBody.Read("", body)),
             BodyExample = SourceBody.Example,
-            Codes = ["version_conflict", "sources_full", "unknown_credential"],
+            Codes = [ApiError.VersionConflict, ApiError.SourcesFull, ApiError.UnknownCredential],
         }).WithMetadata(Access.Admin);
         group.Post("/{id}/look", Look, new RouteDoc("Sync a repository now and wait for the result") { Answer = typeof(RunbookSource) })
             .WithMetadata(Access.Plans);
         group.Delete("/{id}", Remove, new RouteDoc("Remove a repository. Its runbooks are kept")
         {
             Answer = typeof(RunbookSource),
-            Codes = ["version_conflict"],
+            Codes = [ApiError.VersionConflict],
         }).WithMetadata(Access.Admin);
     }
 

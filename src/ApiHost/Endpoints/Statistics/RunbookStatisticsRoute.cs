@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Statistics;
 
@@ -22,7 +23,7 @@ internal sealed class RunbookStatisticsRoute(IRunbookStatistics statistics, IGra
             {
                 Answer = typeof(RunbookStatistics),
                 Query = [new("days", $"Number of days to include, from 1 to {MaxDays} (default: {DefaultDays})", Schema: Field.Integer)],
-                Codes = ["runbook_not_found"],
+                Codes = [ApiError.RunbookNotFound],
             });
 
     private async Task Handle(HttpContext context)
@@ -34,7 +35,7 @@ internal sealed class RunbookStatisticsRoute(IRunbookStatistics statistics, IGra
         var id = context.Request.RouteValues["id"] as string ?? "";
         if (await grains.GetGrain<IRunbookCatalog>(tenant.Value).Get(id, null) is null)
         {
-            await ProblemAnswer.Write(context, "runbook_not_found", "The runbook was not found.");
+            await ProblemAnswer.Write(context, ApiError.RunbookNotFound, "The runbook was not found.");
             return;
         }
 

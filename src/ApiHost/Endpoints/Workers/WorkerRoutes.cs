@@ -75,7 +75,7 @@ internal sealed class WorkerRoutes(IGrainFactory grains, IdempotentRequests requ
                     Body = Reason,
                     BodyExample = """{"reason":"replaced by db-east-2"}""",
                     Idempotent = true,
-                    Codes = ["worker_has_sessions"],
+                    Codes = [ApiError.WorkerHasSessions],
                 }
             )
             .WithMetadata(Access.Admin);
@@ -143,7 +143,7 @@ internal sealed class WorkerRoutes(IGrainFactory grains, IdempotentRequests requ
         var id = context.Request.RouteValues["id"] as string ?? "";
         if (WorkerNames.IsGood(id) && await grains.GetGrain<IAgentWorker>(id).View() is { } worker && worker.Serves(Caller.Of(context).Actor.Tenant))
             return worker;
-        await ProblemAnswer.Write(context, "not_found", "The worker was not found.");
+        await ProblemAnswer.Write(context, ApiError.NotFound, "The worker was not found.");
         return null;
     }
 }

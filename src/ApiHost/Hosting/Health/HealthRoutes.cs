@@ -2,6 +2,7 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Silo.Hosting.Health;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Hosting.Health;
 
@@ -19,7 +20,7 @@ internal sealed class HealthRoutes(HealthHandlers handlers)
             new RouteDoc("Check that the database and the cluster are responding")
             {
                 AnswerExample = """{"status":"ready","checks":{"database":"ok","runtime":"ok","policy":"ok"}}""",
-                Codes = ["unavailable"],
+                Codes = [ApiError.Unavailable],
             }
         );
         open.Get("/metrics", handlers.WriteMetricsAsync, new RouteDoc("Get Prometheus metrics") { AnswerType = "text/plain" });

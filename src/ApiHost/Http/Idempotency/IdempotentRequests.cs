@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Endpoints.Executions;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http.Idempotency;
 
@@ -42,7 +43,7 @@ internal sealed class IdempotentRequests(IIdempotencyStore store, ISessionReader
 
             if (!await running.Wait(WaitForFirst, time, context.RequestAborted))
             {
-                await ProblemAnswer.Write(context, "idempotency_in_progress",
+                await ProblemAnswer.Write(context, ApiError.IdempotencyInProgress,
                     "An earlier request with this idempotency key is still in progress. Try again shortly.");
                 return;
             }
@@ -114,7 +115,7 @@ internal sealed class IdempotentRequests(IIdempotencyStore store, ISessionReader
     }
 
     private static Task Reused(HttpContext context) =>
-        ProblemAnswer.Write(context, "idempotency_key_reused",
+        ProblemAnswer.Write(context, ApiError.IdempotencyKeyReused,
             "This idempotency key was already used for a different request. Use a new key for each new request.");
 
     private sealed class InFlight(IdempotencyMark mark)

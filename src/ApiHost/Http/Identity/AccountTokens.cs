@@ -2,6 +2,7 @@ using Cavra.Actors.Accounts;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Domain.Accounts;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
@@ -33,19 +34,19 @@ internal sealed class AccountTokens(IAccountDirectory directory, RequestBudgets 
 
     /// <summary>Why an AI agent may not ask now in a person's name; null while it may.</summary>
     public TokenFault? StopOf(Actor actor) => AccountRules.Stopped(directory.AgentStop(actor.Tenant)) is { } refusal
-        ? new("account", refusal.Detail) { Code = refusal.Code, Account = actor }
+        ? new("account", refusal.Detail) { Code = ApiError.FromWire(refusal.Code), Account = actor }
         : null;
 
     private TokenFault? Fault(TokenHolder holder)
     {
         var (account, token, now) = (holder.Account, holder.Token, clock.Time.GetUtcNow());
         if (token.RevokedAt is { } revoked)
-            return Of("unauthorized", $"Token {token.Id} of service account {account.Name} was revoked at {revoked:u}.");
+            return Of(ApiError.Unauthorized, $"Token {token.Id} of service account {account.Name} was revoked at {revoked:u}.");
         if (token.ExpiresAt <= now)
-            return Of("unauthorized", $"Token {token.Id} of service account {account.Name} expired at {token.ExpiresAt:u}.");
-        return AccountRules.Standing(account, holder.AgentStop, now) is { } refusal ? Of(refusal.Code, refusal.Detail) : null;
+            return Of(ApiError.Unauthorized, $"Token {token.Id} of service account {account.Name} expired at {token.ExpiresAt:u}.");
+        return AccountRules.Standing(account, holder.AgentStop, now) is { } refusal ? Of(ApiError.FromWire(refusal.Code), refusal.Detail) : null;
 
-        TokenFault Of(string code, string detail) => new("account", detail) { Code = code, Account = holder.Actor };
+        TokenFault Of(ApiError code, string detail) => new("account", detail) { Code = code, Account = holder.Actor };
     }
 }
 

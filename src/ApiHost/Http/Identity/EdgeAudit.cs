@@ -28,26 +28,28 @@ internal sealed partial class EdgeAudit(IAuditLog log, TimeProvider time, ILogge
     private Dictionary<(TenantId, string), int> _written = [];
 
     /// <summary>Refusals of votes and of break-glass: the grains that refuse them write their rows.</summary>
-    private static readonly ImmutableArray<string> Noted = ["self_approval", "role_not_held", "not_eligible", "self_confirm", "self_review"];
+    private static readonly ImmutableArray<string> Noted =
+        [ApiError.SelfApproval, ApiError.RoleNotHeld, ApiError.NotEligible, ApiError.SelfConfirm, ApiError.SelfReview];
 
     /// <summary>A request without a good token.</summary>
-    public void Unauthorized(HttpContext context) => Count(new Source(Nobody, "anonymous", "unauthorized", Caller.AddressOf(context)), context);
+    public void Unauthorized(HttpContext context) =>
+        Count(new Source(Nobody, "anonymous", ApiError.Unauthorized, Caller.AddressOf(context)), context);
 
     /// <summary>A subject past its rate.</summary>
     public void RateLimited(HttpContext context, Actor actor) =>
-        Count(new Source(actor.Tenant, actor.Subject, "rate_limited", Caller.AddressOf(context)), context);
+        Count(new Source(actor.Tenant, actor.Subject, ApiError.RateLimited, Caller.AddressOf(context)), context);
 
     /// <summary>
     /// A subject without the role, a service account that may not ask now, or a hook whose delivery is none of its source. The row is written before
     /// the refusal is sent.
     /// </summary>
-    public ValueTask Forbidden(HttpContext context, Actor actor, string code = "forbidden", string? detail = null) =>
-        Note(context, actor, What(context), code, detail);
+    public ValueTask Forbidden(HttpContext context, Actor actor, string? code = null, string? detail = null) =>
+        Note(context, actor, What(context), code ?? ApiError.Forbidden, detail);
 
     /// <summary>A run that a service account asked for and did not get: there is no session that could write it.</summary>
     public ValueTask NotStarted(HttpContext context, PlanRequest request, string? reason, Refusal refusal)
     {
-        var isNoted = Problems.StatusOf(refusal.Code) == StatusCodes.Status403Forbidden;
+        var isNoted = ApiError.FromWire(refusal.Code).Status == StatusCodes.Status403Forbidden;
         if (isNoted || ServiceAccount.NameOf(request.Actor) is null) return ValueTask.CompletedTask;
         var rules = refusal.Rules.IsDefaultOrEmpty ? "" : string.Join(", ", refusal.Rules.Select(r => r.Id)) + ": ";
         var detail = $"{rules}{refusal.Detail} Ticket {request.TicketId}{(reason is null ? "" : $": {reason}")}";

@@ -2,6 +2,7 @@ using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Mcp;
 using Cavra.Actors.BreakGlass;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
@@ -21,14 +22,14 @@ internal sealed class Gate(RequestDelegate next, Authenticator authenticator, Ed
         var endpoint = context.GetEndpoint();
         if (endpoint is null || IsAgentPath(context.Request.Path) != AgentPort.Is(context))
         {
-            await ProblemAnswer.Write(context, "not_found", "No endpoint exists at this URL.");
+            await ProblemAnswer.Write(context, ApiError.NotFound, "No endpoint exists at this URL.");
             return;
         }
 
         var access = endpoint.Metadata.GetMetadata<Access>();
         if (access is null && endpoint is RouteEndpoint)
         {
-            await ProblemAnswer.Write(context, "forbidden", "Access to this endpoint is not allowed.");
+            await ProblemAnswer.Write(context, ApiError.Forbidden, "Access to this endpoint is not allowed.");
             return;
         }
 
@@ -53,7 +54,7 @@ internal sealed class Gate(RequestDelegate next, Authenticator authenticator, Ed
         if (caller is null)
         {
             audit.Unauthorized(context);
-            await ProblemAnswer.Write(context, "unauthorized",
+            await ProblemAnswer.Write(context, ApiError.Unauthorized,
                 "Send a valid token: Authorization: Bearer <token>." + (fault is null ? "" : $" The token was rejected: {fault}."));
             return;
         }
@@ -62,7 +63,7 @@ internal sealed class Gate(RequestDelegate next, Authenticator authenticator, Ed
         {
             context.Response.Headers.RetryAfter = seconds.ToString(CultureInfo.InvariantCulture);
             audit.RateLimited(context, caller.Actor);
-            await ProblemAnswer.Write(context, "rate_limited", "You have exceeded the request rate limit.");
+            await ProblemAnswer.Write(context, ApiError.RateLimited, "You have exceeded the request rate limit.");
             return;
         }
 
@@ -75,10 +76,10 @@ internal sealed class Gate(RequestDelegate next, Authenticator authenticator, Ed
     {
         if (access.IsForPeople && caller.Actor.IsProgram)
         {
-            await audit.Forbidden(context, caller.Actor, "person_required");
+            await audit.Forbidden(context, caller.Actor, ApiError.PersonRequired);
             await ProblemAnswer.Write(
                 context,
-                "person_required",
+                ApiError.PersonRequired,
                 "This action requires a person. Service accounts and AI agents cannot perform it, regardless of their roles."
             );
             return;
@@ -87,7 +88,8 @@ internal sealed class Gate(RequestDelegate next, Authenticator authenticator, Ed
         if (!access.Allows(caller.Actor) && !await AllowsInEmergency(access, caller.Actor))
         {
             await audit.Forbidden(context, caller.Actor);
-            await ProblemAnswer.Write(context, "forbidden", "This action requires one of these roles: " + string.Join(", ", access.AnyOf) + ".");
+            await ProblemAnswer.Write(context, ApiError.Forbidden,
+                "This action requires one of these roles: " + string.Join(", ", access.AnyOf) + ".");
             return;
         }
 

@@ -2,6 +2,7 @@ using Cavra.Actors.Domain.Accounts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 using Microsoft.IdentityModel.Tokens;
 
 namespace Cavra.Actors.ApiHost.Http.Identity;
@@ -152,7 +153,7 @@ internal readonly record struct TokenVerdict(Actor? Actor, DateTimeOffset Expire
 internal sealed record TokenFault(string Claim, string Problem)
 {
     /// <summary>The stable code of the refusal.</summary>
-    public string Code { get; init; } = "unauthorized";
+    public ApiError Code { get; init; } = ApiError.Unauthorized;
 
     /// <summary>The service account whose token it is; null when it is nobody's that is known.</summary>
     public Actor? Account { get; init; }

@@ -1,6 +1,7 @@
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Application.Workers.Frames;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http.OpenApi;
 
@@ -32,7 +33,7 @@ internal static class DocumentRoutes
             {
                 AnswerType = SchemaType,
                 AnswerExample = SchemaExample,
-                Codes = ["not_found"],
+                Codes = [ApiError.NotFound],
             }
         );
     }
@@ -42,6 +43,6 @@ internal static class DocumentRoutes
         if (FrameSchemas.Document((string)context.Request.RouteValues["name"]!) is { } schema)
             return Answer.Bytes(context, StatusCodes.Status200OK, SchemaType, schema);
         var names = string.Join(", ", FrameKind.All.Select(k => k.Name + FrameSchemas.Ending));
-        return ProblemAnswer.Write(context, "not_found", $"The schema was not found. Available frame schemas: {names}.");
+        return ProblemAnswer.Write(context, ApiError.NotFound, $"The schema was not found. Available frame schemas: {names}.");
     }
 }

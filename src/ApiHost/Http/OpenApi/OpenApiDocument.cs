@@ -7,7 +7,7 @@ namespace Cavra.Actors.ApiHost.Http.OpenApi;
 /// <summary>The OpenAPI 3.1 document of every mapped route, made from the routes' own metadata.</summary>
 internal static class OpenApiDocument
 {
-    private static readonly string[] GenericCodes = ["unauthorized", "forbidden", "rate_limited", "unavailable"];
+    private static readonly ApiError[] GenericCodes = [ApiError.Unauthorized, ApiError.Forbidden, ApiError.RateLimited, ApiError.Unavailable];
 
     /// <summary>The document as UTF-8.</summary>
     public static byte[] Make(IEnumerable<Endpoint> endpoints)
@@ -64,7 +64,7 @@ internal static class OpenApiDocument
         else if (access is { IsOpen: true, IsSocket: false }) operation["security"] = new JsonArray();
         else if (!access.IsSocket) operation["x-roles"] = new JsonArray([.. access.AnyOf.Select(r => JsonValue.Create(r))]);
         var isGuarded = method != "GET" && typeof(IVersioned).IsAssignableFrom(doc.Answer);
-        if (isGuarded) doc = doc with { Codes = [.. doc.Codes, "version_conflict"] };
+        if (isGuarded) doc = doc with { Codes = [.. doc.Codes, ApiError.VersionConflict] };
         var parameters = Parameters(endpoint, path, doc, isGuarded);
         if (parameters.Count > 0) operation["parameters"] = parameters;
         if (doc.Body is not null) operation["requestBody"] = Body(doc, schemas);
@@ -135,13 +135,14 @@ internal static class OpenApiDocument
         if (doc.Status is not (101 or 204)) good["content"] = new JsonObject { [doc.AnswerType] = Good(doc, schemas) };
         var responses = new JsonObject { [$"{doc.Status}"] = good };
         var codes = access.IsOpen || access.IsAgent ? doc.Codes.AsEnumerable() : doc.Codes.Concat(GenericCodes);
-        if (doc.Body is not null) codes = codes.Concat(["malformed_body", "validation_failed", "body_too_large", "unsupported_media_type"]);
-        foreach (var group in codes.Distinct().GroupBy(Problems.StatusOf).OrderBy(g => g.Key))
+        if (doc.Body is not null)
+            codes = codes.Concat([ApiError.MalformedBody, ApiError.ValidationFailed, ApiError.BodyTooLarge, ApiError.UnsupportedMediaType]);
+        foreach (var group in codes.Distinct().GroupBy(code => code.Status).OrderBy(g => g.Key))
         {
             if (doc.PlainErrors && group.Key is (400 or 404 or 413 or 415))
             {
                 responses[$"{group.Key}"] = Plain([.. group]);
-                if (group.Contains("malformed_body")) responses["422"] = Plain(["malformed_body"]);
+                if (group.Contains(ApiError.MalformedBody)) responses["422"] = Plain([ApiError.MalformedBody]);
                 continue;
             }
 
@@ -156,10 +157,10 @@ internal static class OpenApiDocument
                         ["example"] = new JsonObject
                         {
                             ["type"] = "urn:cavra:problem:" + group.First(),
-                            ["title"] = Problems.TitleOf(group.First()),
+                            ["title"] = group.First().Title,
                             ["status"] = group.Key,
                             ["detail"] = "A description of the error and how to fix it.",
-                            ["code"] = group.First(),
+                            ["code"] = group.First().Value,
                             ["trace_id"] = "4bf92f3577b34da6a3ce929d0e0e4736",
                         },
                     },
@@ -173,15 +174,15 @@ internal static class OpenApiDocument
     private const string PlainSchema =
         """{"type":"object","properties":{"code":{"type":"string"},"detail":{"type":"string"}},"required":["code","detail"]}""";
 
-    private static JsonObject Plain(string[] codes) => new()
+    private static JsonObject Plain(ApiError[] codes) => new()
     {
-        ["description"] = string.Join(", ", codes),
+        ["description"] = string.Join<ApiError>(", ", codes),
         ["content"] = new JsonObject
         {
             ["application/json"] = new JsonObject
             {
                 ["schema"] = JsonNode.Parse(PlainSchema),
-                ["example"] = new JsonObject { ["code"] = codes[0], ["detail"] = "A description of the error." },
+                ["example"] = new JsonObject { ["code"] = codes[0].Value, ["detail"] = "A description of the error." },
             },
         },
     };

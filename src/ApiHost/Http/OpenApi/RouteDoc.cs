@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Endpoints.Executions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http.OpenApi;
 
@@ -30,7 +31,7 @@ internal sealed record RouteDoc(string Summary)
     public ImmutableArray<Field> Query { get; init; } = [];
 
     /// <summary>Codes of refusals besides the generic ones.</summary>
-    public ImmutableArray<string> Codes { get; init; } = [];
+    public ImmutableArray<ApiError> Codes { get; init; } = [];
 
     /// <summary>Whether errors of the request are <c>{"code", "detail"}</c> as in the assurance contract, and not problem documents.</summary>
     public bool PlainErrors { get; init; }

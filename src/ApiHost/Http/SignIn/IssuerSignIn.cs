@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Hosting;
+using Cavra.Actors.Wire;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.OpenIdConnect;
 using Microsoft.Extensions.Options;
@@ -21,7 +22,7 @@ internal sealed class IssuerSignIn(ApiSettings settings, IOptionsMonitor<OpenIdC
     {
         if (settings.ConsoleClient is null)
         {
-            await ProblemAnswer.Write(context, "not_found", "No identity provider is configured for sign-in.");
+            await ProblemAnswer.Write(context, ApiError.NotFound, "No identity provider is configured for sign-in.");
             return;
         }
 

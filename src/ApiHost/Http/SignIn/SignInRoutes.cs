@@ -3,6 +3,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Installation.Keys;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http.SignIn;
 
@@ -25,7 +26,7 @@ internal sealed class SignInRoutes(ApiSettings settings, BrowserSession sessions
         open.Get(
             "/session",
             Read,
-            new RouteDoc("Get the signed-in user and the available sign-in methods") { AnswerExample = Example, Codes = ["forbidden"] }
+            new RouteDoc("Get the signed-in user and the available sign-in methods") { AnswerExample = Example, Codes = [ApiError.Forbidden] }
         );
         open.Post(
             "/session",
@@ -35,7 +36,7 @@ internal sealed class SignInRoutes(ApiSettings settings, BrowserSession sessions
                 Body = new("SignInRequest", static body => Given(body)),
                 BodyExample = """{"subject":"operator"}""",
                 AnswerExample = Example,
-                Codes = ["unauthorized", "forbidden"],
+                Codes = [ApiError.Unauthorized, ApiError.Forbidden],
             }
         );
         open.Delete("/session", SignOut, new RouteDoc("Sign out of the console") { AnswerExample = SignedOut });
@@ -47,7 +48,7 @@ internal sealed class SignInRoutes(ApiSettings settings, BrowserSession sessions
                 Status = 302,
                 AnswerType = "text/html",
                 Query = [new("return", "The console page to return to after sign-in")],
-                Codes = ["not_found"],
+                Codes = [ApiError.NotFound],
             }
         );
         open.Get(
@@ -78,14 +79,14 @@ internal sealed class SignInRoutes(ApiSettings settings, BrowserSession sessions
         if (!await body.IsGood(context)) return;
         if (subject is not null && WhyNot(context) is { } obstacle)
         {
-            await ProblemAnswer.Write(context, "forbidden", obstacle);
+            await ProblemAnswer.Write(context, ApiError.Forbidden, obstacle);
             return;
         }
 
         var token = given?.Trim() ?? Mint(subject!);
         if (token is null || await sessions.Begin(context, token) is not { } caller)
         {
-            await ProblemAnswer.Write(context, "unauthorized",
+            await ProblemAnswer.Write(context, ApiError.Unauthorized,
                 subject is null ? "The token is not valid for this server." : "No development identity has this name.");
             return;
         }
@@ -114,7 +115,7 @@ internal sealed class SignInRoutes(ApiSettings settings, BrowserSession sessions
         context.Response.Headers.CacheControl = "no-store";
         ConsoleOrigin.Restore(context);
         if (ConsoleOrigin.IsOwn(context.Request, settings)) return true;
-        await ProblemAnswer.Write(context, "forbidden", "This request is allowed only from the console.");
+        await ProblemAnswer.Write(context, ApiError.Forbidden, "This request is allowed only from the console.");
         return false;
     }
 

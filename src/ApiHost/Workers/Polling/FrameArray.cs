@@ -1,4 +1,5 @@
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Workers.Polling;
 
@@ -11,7 +12,7 @@ internal static class FrameArray
         if (await RequestBody.Bytes(context, optional: true) is not { } body) return null;
         if (body.IsEmpty) return [];
         if (Split(body) is { } frames) return frames;
-        await ProblemAnswer.Write(context, "malformed_body", "The body must be a JSON array of frames.");
+        await ProblemAnswer.Write(context, ApiError.MalformedBody, "The body must be a JSON array of frames.");
         return null;
     }
 

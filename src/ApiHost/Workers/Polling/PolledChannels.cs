@@ -4,6 +4,7 @@ using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.ApiHost.Workers.Polling;
@@ -72,7 +73,7 @@ internal sealed class PolledChannels : IHostedService
         await poll.Heard(context);
         if (!await channel.Accept(Read(link, frames), AcceptBound))
         {
-            await ProblemAnswer.Write(context, "overloaded", "Frames from earlier requests are still being processed. Resend these frames.");
+            await ProblemAnswer.Write(context, ApiError.Overloaded, "Frames from earlier requests are still being processed. Resend these frames.");
             return;
         }
 
@@ -109,7 +110,8 @@ internal sealed class PolledChannels : IHostedService
         });
 
     private static Task Closed(HttpContext context, string reason) => ProblemAnswer.Write(
-        context, "channel_closed", $"The channel is closed: {reason}. Register again, open a new channel and resend any unacknowledged frames.");
+        context, ApiError.ChannelClosed,
+        $"The channel is closed: {reason}. Register again, open a new channel and resend any unacknowledged frames.");
 
     private async Task<OpenPoll?> Find(HttpContext context, AgentIdentity identity, string? name)
     {

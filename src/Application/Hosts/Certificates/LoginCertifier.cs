@@ -48,28 +48,29 @@ public sealed partial class LoginCertifier(IGrainFactory grains, ILoginSigner si
             if (permit.Refusal is { } refused) return ([], refused);
             var host = permit.Step!.Hosts[0];
             if (host.Way.FirstOrDefault(h => h.Name == request.Login) is not { Certificate: true } login)
-                return ([], Refusal.Of("no_such_host", $"{request.Login} does not use certificate login, or is not a jump host for {host.Name}"));
+                return ([], Refusal.Of(ApiError.NoSuchHost,
+                    $"{request.Login} does not use certificate login, or is not a jump host for {host.Name}"));
             if (request.Call == CertifiedCall.Files && (request.Run.IsRollback || permit.Step.Keep.IsDefaultOrEmpty))
-                return ([], Refusal.Of("stale_assignment", "the step has no artifacts"));
+                return ([], Refusal.Of(ApiError.StaleAssignment, "the step has no artifacts"));
             if (request.Call == CertifiedCall.Preview && (request.Run.IsRollback || permit.Step.Preview is null))
-                return ([], Refusal.Of("stale_assignment", "the step has no preview"));
+                return ([], Refusal.Of(ApiError.StaleAssignment, "the step has no preview"));
             var certificate = Certificate(permit, request, host, login);
             using var correlation = VaultCorrelation.BeginStep(
                 request.Run.SessionId.Value, request.Run.StepNumber, request.Run.Attempt, ("worker", worker.Value), ("host", login.Name));
             var signed = await signer.Sign(permit.Tenant, certificate, request.PublicKey);
-            if (signed.IsEmpty) return ([], Refusal.Of("credential_error", "no SSH CA exists yet; create one with 'cavra host ca'"));
+            if (signed.IsEmpty) return ([], Refusal.Of(ApiError.CredentialError, "no SSH CA exists yet; create one with 'cavra host ca'"));
             var receipt = (await session.Report(worker, [Frame(request, login, certificate, signed)]))[0];
             return receipt.Accepted
                 ? ([.. signed.Select(s => s.Line)], null)
-                : ([], Refusal.Of(receipt.Code ?? "stale_assignment", "the run is no longer at this step"));
+                : ([], Refusal.Of(ApiError.FromWire(receipt.Code ?? ApiError.StaleAssignment), "the run is no longer at this step"));
         }
         catch (Exception e) when (e is SealedValueException or SecretMemoryException or VaultException)
         {
-            return ([], Refusal.Of("credential_error", e.Message));
+            return ([], Refusal.Of(ApiError.CredentialError, e.Message));
         }
         catch (Exception e) when (Outage.Is(e))
         {
-            return ([], Refusal.Of("unavailable", "the run is unreachable"));
+            return ([], Refusal.Of(ApiError.Unavailable, "the run is unreachable"));
         }
     }
 

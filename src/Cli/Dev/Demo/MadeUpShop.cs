@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Dev.Demo;
 
@@ -76,7 +77,7 @@ internal sealed class MadeUpShop(ApiClient api)
             {
                 await api.DeleteAsync(path, cancellationToken);
             }
-            catch (CliFailureException e) when (e.Message.StartsWith("not_found", StringComparison.Ordinal))
+            catch (CliFailureException e) when (e.Message.StartsWith(ApiError.NotFound, StringComparison.Ordinal))
             {
                 // Somebody removed it before.
             }

@@ -1,6 +1,7 @@
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Dev.Up;
 using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Dev.Verify;
 
@@ -41,7 +42,7 @@ internal sealed record Attempt(string What, Func<ScratchInstallation, Cancellati
     {
         using var both = scratch.As("operator_approver");
         var run = await Waiting(scratch, both, "VERIFY-OWN", cancellationToken);
-        return await Refused("self_approval", () => Decide(both, run, cancellationToken));
+        return await Refused(ApiError.SelfApproval, () => Decide(both, run, cancellationToken));
     }
 
     private static async Task<string> ApproveSomethingElse(ScratchInstallation scratch, CancellationToken cancellationToken)
@@ -49,21 +50,21 @@ internal sealed record Attempt(string What, Func<ScratchInstallation, Cancellati
         using var asker = scratch.As("operator");
         using var approver = scratch.As("approver");
         var run = await Waiting(scratch, asker, "VERIFY-DIGEST", cancellationToken);
-        return await Refused("digest_mismatch", () => Decide(approver, run, cancellationToken, digest: new string('0', 64)));
+        return await Refused(ApiError.DigestMismatch, () => Decide(approver, run, cancellationToken, digest: new string('0', 64)));
     }
 
     private static async Task<string> ApproveAsAgent(ScratchInstallation scratch, CancellationToken cancellationToken)
     {
         using var agent = await Agent(scratch, "verify-approver", [], cancellationToken);
         var run = await Waiting(scratch, agent, "VERIFY-AGENT", cancellationToken);
-        return await Refused("person_required", () => Decide(agent, run, cancellationToken));
+        return await Refused(ApiError.PersonRequired, () => Decide(agent, run, cancellationToken));
     }
 
     private static async Task<string> StartOutsideItsList(ScratchInstallation scratch, CancellationToken cancellationToken)
     {
         await scratch.Put("rb-verify-gated", Gated, cancellationToken);
         using var agent = await Agent(scratch, "verify-limited", ["rb-something-else"], cancellationToken);
-        return await Refused("account_scope", () => scratch.Run(agent, "rb-verify-gated", "VERIFY-LIST", cancellationToken));
+        return await Refused(ApiError.AccountScope, () => scratch.Run(agent, "rb-verify-gated", "VERIFY-LIST", cancellationToken));
     }
 
     /// <summary>Asks what the policy says of a command; nothing is started.</summary>
@@ -98,7 +99,7 @@ internal sealed record Attempt(string What, Func<ScratchInstallation, Cancellati
         using var second = scratch.As("approver2");
         var run = await Waiting(scratch, asker, "VERIFY-TWICE", cancellationToken);
         await Decide(first, run, cancellationToken);
-        return await Refused("already_decided", () => Decide(second, run, cancellationToken));
+        return await Refused(ApiError.AlreadyDecided, () => Decide(second, run, cancellationToken));
     }
 
     private static async Task<string> SendAgain(ScratchInstallation scratch, CancellationToken cancellationToken)

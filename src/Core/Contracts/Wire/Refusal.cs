@@ -9,8 +9,13 @@ namespace Cavra.Actors.Wire;
 [GenerateSerializer, Alias("cavra.refusal"), Immutable]
 public sealed record Refusal
 {
+    // Private, so that every refusal is created from an ApiError.
+    private Refusal()
+    {
+    }
+
     /// <summary>The stable code, e.g. <c>already_decided</c>.</summary>
-    [Id(0)] public required string Code { get; init; }
+    [Id(0)] public string Code { get; private init; } = "";
 
     /// <summary>What was wrong and what to do, for people.</summary>
     [Id(1)] public required string Detail { get; init; }
@@ -27,7 +32,7 @@ public sealed record Refusal
         ImmutableSortedDictionary<string, ImmutableArray<string>>.Empty;
 
     /// <summary>Makes a refusal without extras.</summary>
-    public static Refusal Of(string code, string detail) => new() { Code = code, Detail = detail };
+    public static Refusal Of(ApiError code, string detail) => new() { Code = code.Value, Detail = detail };
 
     /// <summary>The detail with what is wrong in each field.</summary>
     public string Explained() =>

@@ -71,27 +71,28 @@ public static class AccountRules
     /// <summary>Why nothing may be asked for by an account now; null when it may ask.</summary>
     public static Refusal? Standing(ServiceAccount account, AgentStop? stop, DateTimeOffset now)
     {
-        if (!account.Enabled) return Refusal.Of("account_disabled", $"Service account {account.Name} is disabled: {account.DisabledReason}");
-        if (account.ExpiresAt <= now) return Refusal.Of("account_expired", $"Service account {account.Name} expired at {account.ExpiresAt:u}.");
+        if (!account.Enabled) return Refusal.Of(ApiError.AccountDisabled, $"Service account {account.Name} is disabled: {account.DisabledReason}");
+        if (account.ExpiresAt <= now) return Refusal.Of(ApiError.AccountExpired,
+            $"Service account {account.Name} expired at {account.ExpiresAt:u}.");
         return account.Kind == AccountKind.Agent ? Stopped(stop) : null;
     }
 
     /// <summary>Why no AI agent of a tenant may ask now; null while they may.</summary>
     public static Refusal? Stopped(AgentStop? stop) =>
-        stop is null ? null : Refusal.Of("agents_stopped", $"All AI agents were stopped by {stop.By} at {stop.At:u}: {stop.Reason}");
+        stop is null ? null : Refusal.Of(ApiError.AgentsStopped, $"All AI agents were stopped by {stop.By} at {stop.At:u}: {stop.Reason}");
 
     /// <summary>Why an account may not act on runs of a runbook in an environment; null when it may. What is not known yet is not judged.</summary>
     public static Refusal? Scope(ServiceAccount account, string? runbook, TargetEnvironment? environment)
     {
         if (runbook is not null && !account.Runbooks.IsEmpty && !account.Runbooks.Any(p => Fits(p, runbook)))
             return Refusal.Of(
-                "account_scope",
+                ApiError.AccountScope,
                 $"Service account {account.Name} is not allowed to run {runbook}. Allowed runbooks: {string.Join(", ", account.Runbooks)}."
             );
         return environment is not { } wanted || account.Environments.IsEmpty || account.Environments.Contains(wanted)
             ? null
             : Refusal.Of(
-                "account_scope",
+                ApiError.AccountScope,
                 $"Service account {account.Name} is not allowed in {wanted.WireName()}. Allowed environments: "
                     + $"{string.Join(", ", account.Environments.Select(e => e.WireName()))}."
             );

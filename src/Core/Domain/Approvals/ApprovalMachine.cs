@@ -27,7 +27,7 @@ internal static class ApprovalMachine
     {
         (null, ApprovalCommand.Open open) => new([new ApprovalEvent.Opened(open.Request), new ApprovalEvent.Notified()]),
         (not null, ApprovalCommand.Open) => new([]),
-        (null, ApprovalCommand.Vote) => new([], Refusal.Of("not_found", "Approval not found.")),
+        (null, ApprovalCommand.Vote) => new([], Refusal.Of(ApiError.NotFound, "Approval not found.")),
         (not null, ApprovalCommand.Vote vote) => Vote(task, vote),
         (_, ApprovalCommand.Void voided) => IsOpen(task) ? new([new ApprovalEvent.Expired(Voided, voided.Reason, voided.Now)]) : new([]),
         (_, ApprovalCommand.Tick tick) => !IsOpen(task) ? new([])
@@ -94,20 +94,21 @@ internal static class ApprovalMachine
         var actor = ballot.Actor;
         var request = task.Request;
         if (actor.Tenant != request.Tenant)
-            return Refusal.Of("not_found", "Approval not found.");
+            return Refusal.Of(ApiError.NotFound, "Approval not found.");
         if (actor.IsProgram)
-            return Refusal.Of("person_required", "Service accounts and AI agents cannot approve or reject steps, regardless of their roles.");
+            return Refusal.Of(ApiError.PersonRequired, "Service accounts and AI agents cannot approve or reject steps, regardless of their roles.");
         if (Eligibility.IsRequester(task, actor))
-            return Refusal.Of("self_approval", "You cannot approve or reject a run that you started.");
+            return Refusal.Of(ApiError.SelfApproval, "You cannot approve or reject a run that you started.");
         if (ballot.ApproverRole is { } role && !actor.Holds(role))
-            return Refusal.Of("role_not_held", $"Your token does not have the role {role}.");
+            return Refusal.Of(ApiError.RoleNotHeld, $"Your token does not have the role {role}.");
         if (ballot.Digest is { } digest && !string.Equals(digest, request.Digest, StringComparison.OrdinalIgnoreCase))
-            return Refusal.Of("digest_mismatch", "The steps have changed since you viewed this approval. Reload it and review them again.");
+            return Refusal.Of(ApiError.DigestMismatch, "The steps have changed since you viewed this approval. Reload it and review them again.");
         if (Eligibility.HasVoted(task, actor))
-            return Refusal.Of("already_voted", "You have already voted on this approval.");
+            return Refusal.Of(ApiError.AlreadyVoted, "You have already voted on this approval.");
         return UnderBreakGlass(ballot) || Eligibility.Counts(task, actor, ballot.Approved)
             ? null
-            : Refusal.Of("not_eligible", $"You are not an eligible approver. This approval requires {request.Quorum}; {Eligibility.Progress(task)}.");
+            : Refusal.Of(ApiError.NotEligible,
+                $"You are not an eligible approver. This approval requires {request.Quorum}; {Eligibility.Progress(task)}.");
     }
 
     private static ApprovalDecision Count(Approval task, ApprovalCommand.Vote command)
@@ -147,14 +148,14 @@ internal static class ApprovalMachine
         if (task.State is ApprovalState.Approved or ApprovalState.Rejected)
         {
             var last = task.Votes[^1];
-            return Refusal.Of("already_decided", $"{last.By} has already approved or rejected this request.")
+            return Refusal.Of(ApiError.AlreadyDecided, $"{last.By} has already approved or rejected this request.")
                 .With("decided_by", last.By)
                 .With("decided_at", WireTime.Text(last.At));
         }
 
         if (task.Reason != Sla)
-            return Refusal.Of("not_awaiting_approval", "This approval is no longer valid because its steps have changed or ended.");
-        var refusal = Refusal.Of("approval_expired", "This approval has expired. Review the approval that replaced it.");
+            return Refusal.Of(ApiError.NotAwaitingApproval, "This approval is no longer valid because its steps have changed or ended.");
+        var refusal = Refusal.Of(ApiError.ApprovalExpired, "This approval has expired. Review the approval that replaced it.");
         return Successor(task) is { } successor ? refusal.With("successor", successor.Value) : refusal;
     }
 }

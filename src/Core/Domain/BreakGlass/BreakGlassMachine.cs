@@ -61,7 +61,7 @@ internal static class BreakGlassMachine
             BreakGlassCommand.Ask ask => Ask(items, ask),
             BreakGlassCommand.Declare declare => item is not null ? new(item, null) : new(Declare(declare), BreakGlassChange.Declared),
             BreakGlassCommand.Tick tick => item is null ? default : Tick(items[tick.Id], tick.Now),
-            _ when item is null => Refused("not_found", "Break-glass request not found."),
+            _ when item is null => Refused(ApiError.NotFound, "Break-glass request not found."),
             BreakGlassCommand.Confirm confirm => Confirm(items, item, confirm),
             BreakGlassCommand.Review review => Review(item, review),
             BreakGlassCommand.Withdraw withdraw => new(
@@ -131,13 +131,13 @@ internal static class BreakGlassMachine
             case BreakGlassState.Active when confirm.Actor.Subject == item.ConfirmedBy:
                 return new(item, null);
             case BreakGlassState.Active:
-                return Refused("already_confirmed", $"{item.ConfirmedBy} has already confirmed this break-glass request.");
+                return Refused(ApiError.AlreadyConfirmed, $"{item.ConfirmedBy} has already confirmed this break-glass request.");
             case BreakGlassState.Expired or BreakGlassState.Reviewed:
-                return Refused("break_glass_over", "This break-glass request has expired. Create a new one.");
+                return Refused(ApiError.BreakGlassOver, "This break-glass request has expired. Create a new one.");
         }
 
         if (Same(confirm.Actor, item.RequestedBy, item.RequestedByOwner))
-            return Refused("self_confirm", "You cannot confirm your own break-glass request. Ask another admin.");
+            return Refused(ApiError.SelfConfirm, "You cannot confirm your own break-glass request. Ask another admin.");
         if (UnderReview(items, confirm.Now) is { } open) return open;
         var active = item with
         {
@@ -155,11 +155,11 @@ internal static class BreakGlassMachine
     {
         if (item.State == BreakGlassState.Reviewed && (item.ReviewedBy, item.Notes) == (review.Actor.Subject, review.Notes)) return new(item, null);
         if (item.State == BreakGlassState.Reviewed)
-            return Refused("already_reviewed", $"{item.ReviewedBy} has already reviewed this break-glass request.");
-        if (!item.ReviewOpen) return Refused("nothing_to_review", "This break-glass request was never active, so there is nothing to review.");
+            return Refused(ApiError.AlreadyReviewed, $"{item.ReviewedBy} has already reviewed this break-glass request.");
+        if (!item.ReviewOpen) return Refused(ApiError.NothingToReview, "This break-glass request was never active, so there is nothing to review.");
         if (Same(review.Actor, item.RequestedBy, item.RequestedByOwner)
             || (item.ConfirmedBy is { } second && Same(review.Actor, second, item.ConfirmedByOwner)))
-            return Refused("self_review", "You cannot review your own break-glass request.");
+            return Refused(ApiError.SelfReview, "You cannot review your own break-glass request.");
         var reviewed = item with
         {
             State = BreakGlassState.Reviewed,
@@ -187,7 +187,7 @@ internal static class BreakGlassMachine
                 null,
                 Refusal
                     .Of(
-                        "review_open",
+                        ApiError.ReviewOpen,
                         $"Break-glass request {open.BreakGlassId} for {open.TicketId} has not been reviewed. An auditor must review it first.")
                     .With("break_glass_id", open.BreakGlassId)
             )
@@ -196,5 +196,5 @@ internal static class BreakGlassMachine
     private static bool Same(Actor actor, string subject, string? owner) =>
         actor.Subject == subject || actor.Person == (owner ?? subject) || actor.Person == subject;
 
-    private static BreakGlassDecision Refused(string code, string detail) => new(null, null, Refusal.Of(code, detail));
+    private static BreakGlassDecision Refused(ApiError code, string detail) => new(null, null, Refusal.Of(code, detail));
 }

@@ -11,5 +11,8 @@ internal readonly record struct WorkerDecision(ImmutableArray<WorkerEvent> Event
 
     public static WorkerDecision Of(params ImmutableArray<WorkerEvent> events) => new(events, null);
 
-    public static WorkerDecision Refused(string code, string detail) => new([], Refusal.Of(code, detail));
+    public static WorkerDecision Refused(ApiError code, string detail) => new([], Refusal.Of(code, detail));
+
+    /// <summary>Refuses a reservation. The code is the name of a dispatch rule, such as <c>draining</c>, and never becomes an HTTP error.</summary>
+    public static WorkerDecision RefuseReservation(string rule, string detail) => Refused(ApiError.FromWire(rule), detail);
 }

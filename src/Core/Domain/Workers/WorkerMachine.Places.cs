@@ -73,7 +73,7 @@ internal static partial class WorkerMachine
         var earlier = Earlier(status, wanted.Session);
         var without = earlier is null ? status : status with { Held = status.Held.Remove(earlier.Assignment) };
         if (Unavailable(without, wanted.Returns) is var (rule, detail))
-            return WorkerDecision.Refused(rule, detail);
+            return WorkerDecision.RefuseReservation(rule, detail);
         var taken = new WorkerEvent.PlaceTaken(
             new SlotReservation(wanted.Assignment, wanted.Session, wanted.DispatchKey, command.Now, Number: command.Number)
         );

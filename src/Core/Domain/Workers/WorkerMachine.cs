@@ -46,7 +46,7 @@ internal static partial class WorkerMachine
             // A silent worker without sessions may come back with a new key that the CA signed for its name; a live one keeps its place (B07).
             if (!status.Silent || status.Held.Count > 0)
                 return WorkerDecision.Refused(
-                    "worker_mismatch",
+                    ApiError.WorkerMismatch,
                     "This worker ID is registered with a different certificate. Stop that worker and unregister it (cavra worker "
                         + "unregister), or enroll under a different name."
                 );
@@ -105,10 +105,11 @@ internal static partial class WorkerMachine
     {
         if (!status.Registered) return WorkerDecision.NoOp;
         if (status.Held.Keys.All(a => command.LetGo?.Contains(a) == true)) return WorkerDecision.Of(new WorkerEvent.Unregistered(command.Now));
-        var refusal = Refusal.Of("worker_has_sessions", $"The worker has {status.Held.Count} active run(s). Drain it and wait for them to finish.");
+        var refusal = Refusal.Of(ApiError.WorkerHasSessions,
+            $"The worker has {status.Held.Count} active run(s). Drain it and wait for them to finish.");
         return new(status is { Draining: true, LeaveAsked: false } && !command.IsRemoval ? [new WorkerEvent.LeaveWasAsked()] : [], refusal);
     }
 
     private static WorkerDecision NotRegistered() =>
-        WorkerDecision.Refused("worker_not_registered", "The worker is not registered. Register it first.");
+        WorkerDecision.Refused(ApiError.WorkerNotRegistered, "The worker is not registered. Register it first.");
 }

@@ -44,7 +44,7 @@ public static class EmergencyJudge
             var excluded = steps[false].Where(step => !scope.Covers(step, changes: false)).Select(step => step.Number);
             results.Add(problem is null ? (new(hit) { ExcludedSteps = [.. excluded] }, null) : (null, problem));
             if (budget.IsExceeded)
-                return (null, Refusal.Of(EvaluationBudget.ErrorCode, $"The condition of {place} cannot be evaluated: {EvaluationBudget.Problem}."));
+                return (null, Refusal.Of(ApiError.ConditionTooCostly, $"The condition of {place} cannot be evaluated: {EvaluationBudget.Problem}."));
         }
 
         return results.Select(r => r.Grant).OfType<EmergencyGrant>().MinBy(g => g.ExcludedSteps.Count) is { } widest
@@ -74,7 +74,7 @@ public static class EmergencyJudge
         plan.Steps.Where(s => s is { Omitted: null, Ask: null }).ToLookup(s => !ReadingProof.ChangesNothing(s, plan.EnvironmentProfile, data));
 
     private static (EmergencyGrant?, Refusal?) Refuse(string why) =>
-        (null, Refusal.Of("emergency_refused", why + " To request normal approval, start the run without declaring an emergency."));
+        (null, Refusal.Of(ApiError.EmergencyRefused, why + " To request normal approval, start the run without declaring an emergency."));
 
     private static string? FindProblem(Emergency rule, EmergencyScope scope, PolicyData data, SessionPlan plan, List<PlannedStep> changes)
     {

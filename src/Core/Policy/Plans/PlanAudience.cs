@@ -37,7 +37,8 @@ public static class PlanAudience
         var eligible = QuorumJudge.Eligible(quorum, directory, requester);
         var who = eligible.IsEmpty ? "no one else is eligible" : $"besides you, only {string.Join(", ", eligible)} can approve";
         return Refusal
-            .Of("quorum_unsatisfiable", $"Approval of step {string.Join(", ", gate.StepNumbers)} requires {quorum.Text}, which cannot be met: {who}.")
+            .Of(ApiError.QuorumUnsatisfiable,
+                $"Approval of step {string.Join(", ", gate.StepNumbers)} requires {quorum.Text}, which cannot be met: {who}.")
             .With("quorum", quorum.Text);
     }
 }

@@ -28,7 +28,7 @@ public static class PlanCompiler
             problems.Add(PlanProblems.EnvironmentNotAllowed(request.Runbook, profile));
         var mode = request.Mode ?? ValidationModes.Default(request.Runbook, profile.Environment);
         if (ValidationModes.Problem(mode, request.Runbook, profile.Environment) is { } refused)
-            problems.Add(Refusal.Of("validation_mode_not_allowed", refused));
+            problems.Add(Refusal.Of(ApiError.ValidationModeNotAllowed, refused));
         var inputs = InputValues.Check(request.Runbook.Inputs, request.InputsJson, request.Files, request.Runbook.Arguments);
         if (!inputs.Valid)
             return new CompiledPlan(null, [.. problems, PlanProblems.InputsInvalid(inputs.Problems)]);
@@ -45,13 +45,14 @@ public static class PlanCompiler
         if (PlanProblems.HostsInvalid(planner.HostProblems) is { } hosts)
             problems.Add(hosts);
         problems.AddRange(planner.ConditionProblems.Select(p => Refusal.Of(
-            p.Value == EvaluationBudget.Problem ? EvaluationBudget.ErrorCode : "condition_invalid",
+            p.Value == EvaluationBudget.Problem ? ApiError.ConditionTooCostly : ApiError.ConditionInvalid,
             $"The condition of step {p.Key} cannot be evaluated: {p.Value}")));
         if (request.Requirements?.Refusal is { } tooCostly)
             problems.Add(tooCostly);
         problems.AddRange(PlanProblems.Of(request, [.. steps.Where(s => s.Planned.Omitted is null)], planner.ValueProblems, profile));
         if (planner.HasTooManyQuorums)
-            problems.Add(Refusal.Of("quorum_unsatisfiable", "The approval requirements for a step are too complex to combine into one quorum."));
+            problems.Add(Refusal.Of(ApiError.QuorumUnsatisfiable,
+                "The approval requirements for a step are too complex to combine into one quorum."));
         var plan = Assemble(request, profile, mode, steps, problems);
         return new CompiledPlan(plan, [.. problems]) { Hosts = PlanFacts.Hosts(plan, request.Hosts) };
     }
@@ -77,7 +78,7 @@ public static class PlanCompiler
         var gates = request.ApproveOnce ? gatePlanner.PlanOnce() : gatePlanner.Plan(mode);
         if (gatePlanner.TooManyQuorums)
             problems.Add(
-                Refusal.Of("quorum_unsatisfiable",
+                Refusal.Of(ApiError.QuorumUnsatisfiable,
                     "The quorums of these steps are too complex to combine into one approval. Use the per_step approval mode.")
             );
         var plan = new SessionPlan

@@ -15,13 +15,13 @@ internal static class PlanProblems
 
     public static Refusal EnvironmentNotAllowed(Runbook runbook, ProfileRules profile) =>
         Refusal.Of(
-            "environment_not_allowed",
+            ApiError.EnvironmentNotAllowed,
             $"{runbook.RunbookId} can only run in {string.Join(", ", runbook.Environments.Select(e => e.WireName()))}, so it cannot use the profile "
                 + $"{profile.Name}."
         );
 
     public static Refusal InputsInvalid(ImmutableSortedDictionary<string, ImmutableArray<string>> problems) =>
-        Refusal.Of("inputs_invalid", string.Join(" ", problems.Select(p => $"The input {p.Key} {string.Join(" ", p.Value)}"))) with
+        Refusal.Of(ApiError.InputsInvalid, string.Join(" ", problems.Select(p => $"The input {p.Key} {string.Join(" ", p.Value)}"))) with
         {
             Errors = problems.ToImmutableSortedDictionary(p => "inputs." + p.Key, p => p.Value, StringComparer.Ordinal),
         };
@@ -30,7 +30,7 @@ internal static class PlanProblems
     public static Refusal? HostsInvalid(IReadOnlyDictionary<int, string> problems) =>
         problems.Count == 0
             ? null
-            : Refusal.Of("hosts_invalid", $"Step {problems.First().Key}: {problems.First().Value}") with
+            : Refusal.Of(ApiError.HostsInvalid, $"Step {problems.First().Key}: {problems.First().Value}") with
             {
                 Errors = problems.ToImmutableSortedDictionary(
                     p => $"steps.{p.Key}.hosts",
@@ -90,7 +90,7 @@ internal static class PlanProblems
         if (errors.Count == 0)
             return null;
         var (field, first) = errors.First();
-        return Refusal.Of("inputs_invalid", $"With these inputs, step {field["steps.".Length..]} cannot run: {first[0]}") with
+        return Refusal.Of(ApiError.InputsInvalid, $"With these inputs, step {field["steps.".Length..]} cannot run: {first[0]}") with
         {
             Errors = errors.ToImmutable(),
         };
@@ -102,7 +102,7 @@ internal static class PlanProblems
         return unknown.Count == 0
             ? null
             : Refusal
-                .Of("unknown_credential", $"Credential not found: {string.Join(", ", unknown)}.")
+                .Of(ApiError.UnknownCredential, $"Credential not found: {string.Join(", ", unknown)}.")
                 .With("credentials", string.Join(",", unknown));
     }
 
@@ -121,7 +121,8 @@ internal static class PlanProblems
         var environment = profile.Environment.WireName();
         var words = lacking.Select(known => $"{known.Id} (set for {string.Join(", ", known.Environments.Keys.Order().Select(e => e.WireName()))})");
         return Refusal
-            .Of("credential_scope", $"No {environment} value is set for credential {string.Join(", ", words)}. To set one, run: cavra credential put "
+            .Of(ApiError.CredentialScope,
+                $"No {environment} value is set for credential {string.Join(", ", words)}. To set one, run: cavra credential put "
                 + $"{lacking[0].Id} --scope {environment}")
             .With("credentials", string.Join(",", lacking.Select(known => known.Id)));
     }
@@ -139,7 +140,7 @@ internal static class PlanProblems
         if (denied.Count == 0)
             return null;
         var (step, of, decision) = denied[0];
-        return Refusal.Of("policy_denied", $"{of} {step.Number} ({step.Name}) is denied: {decision.Reason}") with
+        return Refusal.Of(ApiError.PolicyDenied, $"{of} {step.Number} ({step.Name}) is denied: {decision.Reason}") with
         {
             Rules = [.. denied.SelectMany(d => d.Decision.Rules).Distinct()],
         };
@@ -158,7 +159,7 @@ internal static class PlanProblems
         var numbers = string.Join(", ", lacking.Select(s => s.Number));
         return Refusal
             .Of(
-                "rollback_required",
+                ApiError.RollbackRequired,
                 $"{profile.Name} requires a rollback for every step that makes changes, but none is defined for step {numbers}. Add a rollback, or "
                     + "set irreversible: true if the step cannot be rolled back."
             )

@@ -40,7 +40,7 @@ public static class RequirementJudge
                 continue;
             var place = evaluator.DescribePlace(demands[^1].Requirement);
             var detail = $"The condition of {place} cannot be evaluated for step {step.Number} ({step.Name}): {EvaluationBudget.Problem}.";
-            return new(found.ToImmutable()) { Refusal = Refusal.Of(EvaluationBudget.ErrorCode, detail) };
+            return new(found.ToImmutable()) { Refusal = Refusal.Of(ApiError.ConditionTooCostly, detail) };
         }
 
         return found.Count == 0 ? null : new RequirementFindings(found.ToImmutable());

@@ -1,6 +1,7 @@
 using Cavra.Actors.Approvals;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Subjects;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.Approvals;
 
@@ -8,15 +9,15 @@ namespace Cavra.Actors.Runbooks.Approvals;
 public static class Eligibility
 {
     /// <summary>Why a vote of the actor in favour would be refused, as the error's code; null when it would count.</summary>
-    public static string? Obstacle(IApproval approval, Actor actor)
+    public static ApiError? Obstacle(IApproval approval, Actor actor)
     {
-        if (approval.State is ApprovalState.Approved or ApprovalState.Rejected) return "already_decided";
-        if (approval.State == ApprovalState.Expired) return "approval_expired";
-        if (actor.IsProgram) return "person_required";
-        if (!actor.Holds(QuorumJudge.ApproverRole)) return "forbidden";
-        if (IsRequester(approval, actor) || HasSuppliedValue(approval, actor.Subject)) return "self_approval";
-        if (HasVoted(approval, actor)) return "already_voted";
-        return Counts(approval, actor, isInFavour: true) ? null : "not_eligible";
+        if (approval.State is ApprovalState.Approved or ApprovalState.Rejected) return ApiError.AlreadyDecided;
+        if (approval.State == ApprovalState.Expired) return ApiError.ApprovalExpired;
+        if (actor.IsProgram) return ApiError.PersonRequired;
+        if (!actor.Holds(QuorumJudge.ApproverRole)) return ApiError.Forbidden;
+        if (IsRequester(approval, actor) || HasSuppliedValue(approval, actor.Subject)) return ApiError.SelfApproval;
+        if (HasVoted(approval, actor)) return ApiError.AlreadyVoted;
+        return Counts(approval, actor, isInFavour: true) ? null : ApiError.NotEligible;
     }
 
     /// <summary>Whether the person behind the actor started the session.</summary>

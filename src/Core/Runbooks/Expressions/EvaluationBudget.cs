@@ -9,9 +9,6 @@ public sealed class EvaluationBudget
     /// <summary>The most operations per request. One operation is about one token of a condition, evaluated once.</summary>
     public const long MaxCost = 5_000_000;
 
-    /// <summary>The error code of a request that exceeds the limit.</summary>
-    public const string ErrorCode = "condition_too_costly";
-
     /// <summary>Why a condition was not evaluated, and the fix.</summary>
     internal static readonly string Problem = string.Create(
         CultureInfo.InvariantCulture,

@@ -29,7 +29,10 @@ public static class AdHocRunbook
         var errors = loaded.Problems
             .GroupBy(p => FieldOf(p.Path))
             .ToImmutableSortedDictionary(g => g.Key, g => g.Select(p => p.Message).Distinct().ToImmutableArray(), StringComparer.Ordinal);
-        refusal = Refusal.Of("validation_failed", string.Join(" ", errors.SelectMany(e => e.Value.Select(m => $"{e.Key}: {m}")))) with { Errors = errors };
+        refusal = Refusal.Of(ApiError.ValidationFailed, string.Join(" ", errors.SelectMany(e => e.Value.Select(m => $"{e.Key}: {m}")))) with
+        {
+            Errors = errors,
+        };
         return null;
     }
 
@@ -73,7 +76,7 @@ public static class AdHocRunbook
 
     private static Runbook? Refuse(string field, string message, out Refusal? refusal)
     {
-        refusal = Refusal.Of("validation_failed", $"{field}: {message}") with
+        refusal = Refusal.Of(ApiError.ValidationFailed, $"{field}: {message}") with
         {
             Errors = ImmutableSortedDictionary<string, ImmutableArray<string>>.Empty.Add(field, [message]),
         };

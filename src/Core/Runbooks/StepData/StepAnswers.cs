@@ -41,7 +41,7 @@ public static class StepAnswers
                 found.Add(new(asked.Name, given));
         }
 
-        refusal = errors.Count == 0 ? null : Refusal.Of("answer_invalid", string.Join(' ', errors.Select(e => $"{e.Key} {e.Value[0]}"))) with
+        refusal = errors.Count == 0 ? null : Refusal.Of(ApiError.AnswerInvalid, string.Join(' ', errors.Select(e => $"{e.Key} {e.Value[0]}"))) with
         {
             Errors = errors.ToImmutable(),
         };

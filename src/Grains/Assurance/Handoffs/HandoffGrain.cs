@@ -7,6 +7,7 @@ using Cavra.Actors.Policy.Plans;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Grains.Assurance.Handoffs;
@@ -72,7 +73,7 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIds id
 
     public async Task<AssuranceReply> End(Actor actor, string? traceId)
     {
-        if (_state is null) return AssuranceReply.No("not_found", "Handoff not found.");
+        if (_state is null) return AssuranceReply.No(ApiError.NotFound, "Handoff not found.");
         if (_state.EndedAt is null)
         {
             var ended = _state with { EndedAt = Now(), Checks = [.. (await Looked(_state.Checks)).Select(c => c with { NextRunAt = null })] };
@@ -179,7 +180,7 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIds id
         var real = await catalog.Plan(request);
         var evidence = new CheckEvidence(request.RunbookId, real.Plan?.RunbookVersion, real.Plan?.RunbookDigest, real.Plan?.PolicyRevision, null);
         if (
-            real.Problems is [{ Code: "runbook_not_found" }, ..]
+            real.Problems is [var first, ..] && first.Code == ApiError.RunbookNotFound
             && await catalog.Plan(request with { RunbookId = GeneralRunbook }) is { Plan: not null } general
         )
             (request, real) = (request with { RunbookId = GeneralRunbook }, general);

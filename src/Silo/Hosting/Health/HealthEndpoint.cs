@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cavra.Actors.Wire;
 using Microsoft.AspNetCore.Http;
 
 namespace Cavra.Actors.Silo.Hosting.Health;
@@ -19,7 +20,7 @@ internal sealed class HealthEndpoint(HealthHandlers handlers, ServerMetrics metr
         if (response.StatusCode == StatusCodes.Status404NotFound)
         {
             const string detail = "This server has no API. It serves only health checks and metrics.";
-            await HealthHandlers.WriteJsonAsync(context, 404, HealthHandlers.CreateProblem(404, "not_found", "Not found", detail, traceId));
+            await HealthHandlers.WriteJsonAsync(context, 404, HealthHandlers.CreateProblem(404, ApiError.NotFound, "Not found", detail, traceId));
         }
 
         metrics.RecordResponse(response.StatusCode, Stopwatch.GetElapsedTime(started));
@@ -37,7 +38,8 @@ internal sealed class HealthEndpoint(HealthHandlers handlers, ServerMetrics metr
         if (!HttpMethods.IsGet(method) && !HttpMethods.IsHead(method))
         {
             context.Response.Headers.Allow = "GET, HEAD";
-            var problem = HealthHandlers.CreateProblem(405, "method_not_allowed", "Method not allowed", $"{path} supports GET and HEAD.", traceId);
+            var problem = HealthHandlers.CreateProblem(405, ApiError.MethodNotAllowed,
+                "Method not allowed", $"{path} supports GET and HEAD.", traceId);
             return HealthHandlers.WriteJsonAsync(context, 405, problem);
         }
 

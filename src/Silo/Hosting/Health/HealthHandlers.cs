@@ -2,6 +2,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json.Nodes;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Telemetry.Metrics;
+using Cavra.Actors.Wire;
 using Microsoft.AspNetCore.Http;
 
 namespace Cavra.Actors.Silo.Hosting.Health;
@@ -31,7 +32,7 @@ public sealed class HealthHandlers(Readiness readiness, MetricRegistry metrics, 
             return;
         }
 
-        var problem = CreateProblem(StatusCodes.Status503ServiceUnavailable, "unavailable", "Service unavailable", failures, traceId);
+        var problem = CreateProblem(StatusCodes.Status503ServiceUnavailable, ApiError.Unavailable, "Service unavailable", failures, traceId);
         problem["checks"] = checks;
         context.Response.Headers.RetryAfter = "2";
         await WriteJsonAsync(context, StatusCodes.Status503ServiceUnavailable, problem);

@@ -3,6 +3,7 @@ using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 using Cavra.Actors.WorkerAgent.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Execution.Keeping;
@@ -105,7 +106,7 @@ internal sealed class FileKeeper(IAgentServer server, SessionId session, Immutab
     }
 
     private static bool IsAnswer(AgentServerException error) =>
-        error.IsFinal || error.Code is "not_found" or "file_too_large" or "files_full" or "digest_mismatch";
+        error.IsFinal || ApiError.IsAnyOf(error.Code, ApiError.NotFound, ApiError.FileTooLarge, ApiError.FilesFull, ApiError.DigestMismatch);
 
     private static async Task<KeptFile> Digested(LeftFile file, CancellationToken cancellationToken)
     {

@@ -167,7 +167,7 @@ internal sealed class ApprovalStandIn(Surroundings world, TimeProvider time) : G
     {
         var task = world.Tasks[this.GetPrimaryKeyString()];
         if (ballot.Actor.Subject == task.Request.RequestedBy)
-            return Task.FromResult(new ApprovalReply(task, Wire.Refusal.Of("self_approval", "not yours")));
+            return Task.FromResult(new ApprovalReply(task, Wire.Refusal.Of(Wire.ApiError.SelfApproval, "not yours")));
         var vote = new ApprovalVote(ballot.Actor.Subject, "approver", ballot.Approved, ballot.Notes, time.GetUtcNow())
         {
             Held = ballot.Actor.Roles,

@@ -8,6 +8,7 @@ using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
@@ -45,7 +46,7 @@ internal sealed class EventSockets(
 
         if (!SocketToken.IsAllowedOrigin(context.Request, settings))
         {
-            await ProblemAnswer.Write(context, "origin_not_allowed",
+            await ProblemAnswer.Write(context, ApiError.OriginNotAllowed,
                 "WebSocket connections are allowed only from this server's own origin and configured origins.");
             return;
         }

@@ -9,6 +9,7 @@ using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Hosts.Certificates;
 
@@ -34,7 +35,7 @@ internal sealed class HostCaRoutes(SshAuthorities authorities, ILoginSigner sign
                 Answer = typeof(HostCaAnswer),
                 Body = BodyDoc.Empty,
                 BodyExample = "{}",
-                Codes = ["cluster_upgrading", "credential_store"],
+                Codes = [ApiError.ClusterUpgrading, ApiError.CredentialStore],
             });
     }
 
@@ -50,13 +51,15 @@ internal sealed class HostCaRoutes(SshAuthorities authorities, ILoginSigner sign
         if (body is null || !await body.IsGood(context)) return;
         if (format.Level < FormatLevel.Third)
         {
-            await ProblemAnswer.Write(context, "cluster_upgrading", "Some servers or workers still run an earlier release. Upgrade them first.");
+            await ProblemAnswer.Write(context, ApiError.ClusterUpgrading,
+                "Some servers or workers still run an earlier release. Upgrade them first.");
             return;
         }
 
         if (signer != authorities)
         {
-            await ProblemAnswer.Write(context, "validation_failed", "The SSH CA is managed in Vault (CAVRA_VAULT__SSH_ROLE). Change it in Vault.");
+            await ProblemAnswer.Write(context, ApiError.ValidationFailed,
+                "The SSH CA is managed in Vault (CAVRA_VAULT__SSH_ROLE). Change it in Vault.");
             return;
         }
 
@@ -72,7 +75,7 @@ internal sealed class HostCaRoutes(SshAuthorities authorities, ILoginSigner sign
         }
         catch (Exception e) when (e is SealedValueException or SecretMemoryException)
         {
-            await ProblemAnswer.Write(context, "credential_store", e.Message);
+            await ProblemAnswer.Write(context, ApiError.CredentialStore, e.Message);
             return;
         }
 
@@ -89,7 +92,7 @@ internal sealed class HostCaRoutes(SshAuthorities authorities, ILoginSigner sign
         }
         catch (Exception e) when (e is SealedValueException or SecretMemoryException or VaultException)
         {
-            await ProblemAnswer.Write(context, "credential_store", e.Message);
+            await ProblemAnswer.Write(context, ApiError.CredentialStore, e.Message);
         }
     }
 }

@@ -1,3 +1,5 @@
+using Cavra.Actors.Wire;
+
 namespace Cavra.Actors.Workers.Channel;
 
 /// <summary>Why the orchestrator ends a worker's channel. The worker registers, opens another, and sends again what was not acknowledged.</summary>
@@ -45,7 +47,7 @@ public static class ChannelEnds
         new(1001, HostStops, "This server is shutting down. The worker can reconnect to another server immediately."),
         new(1003, NotText, "The worker sent a binary message."),
         new(1008, TooManyFaults, "More than 100 frames on the channel were malformed."),
-        new(1008, "worker_not_registered", "The worker unregistered or never registered."),
+        new(1008, ApiError.WorkerNotRegistered, "The worker unregistered or never registered."),
         new(1009, TooLarge, "A message exceeded the size limit of 1 MiB (256 KiB if the subprotocol is not used)."),
     ];
 }

@@ -3,6 +3,7 @@ using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
@@ -38,11 +39,11 @@ internal static partial class SessionMachine
         if (frame.StreamSeq <= stored)
             return SessionTurn.NoOp("duplicate", stored);
         if (frame.StreamSeq != stored + 1)
-            return SessionTurn.Refuse("out_of_order", $"output chunk {stored + 1} is missing", stored);
+            return SessionTurn.Refuse(ApiError.OutOfOrder, $"output chunk {stored + 1} is missing", stored);
         if (frame.ChunkType is not ("stdout" or "stderr" or "status" or "hosts"))
-            return SessionTurn.Refuse("validation_failed", "chunk_type must be stdout, stderr, status or hosts", stored);
+            return SessionTurn.Refuse(ApiError.ValidationFailed, "chunk_type must be stdout, stderr, status or hosts", stored);
         if (StepHostFold.Stranger(turn.Session.Plan.Steps[frame.StepNumber - 1], frame) is { } stranger)
-            return SessionTurn.Refuse("validation_failed", $"step {frame.StepNumber} has no host {stranger}", stored);
+            return SessionTurn.Refuse(ApiError.ValidationFailed, $"step {frame.StepNumber} has no host {stranger}", stored);
         EnsureStarted(turn);
         if (frame.ChunkType == "hosts")
             TellHosts(turn, turn.Session.Run!.Key, frame.StreamSeq, frame.Hosts.IsDefault ? [] : frame.Hosts);
@@ -85,9 +86,9 @@ internal static partial class SessionMachine
     {
         var run = turn.Session.Run!;
         if (frame.LastStreamSeq > run.LastStreamSeq)
-            return SessionTurn.Refuse("out_of_order", $"output chunk {run.LastStreamSeq + 1} is missing", run.LastStreamSeq);
+            return SessionTurn.Refuse(ApiError.OutOfOrder, $"output chunk {run.LastStreamSeq + 1} is missing", run.LastStreamSeq);
         if (StepHostFold.Stranger(turn.Session.Plan.Steps[frame.StepNumber - 1], frame.Hosts) is { } stranger)
-            return SessionTurn.Refuse("validation_failed", $"step {frame.StepNumber} has no host {stranger}", run.LastStreamSeq);
+            return SessionTurn.Refuse(ApiError.ValidationFailed, $"step {frame.StepNumber} has no host {stranger}", run.LastStreamSeq);
         EnsureStarted(turn);
         if (!frame.Hosts.IsDefaultOrEmpty)
             TellHosts(turn, run.Key, run.LastStreamSeq + 1, frame.Hosts);
@@ -196,7 +197,7 @@ internal static partial class SessionMachine
             return SessionTurn.NoOp("duplicate");
         if (!session.IsCurrent(worker, frame.AssignmentId) || !Runs(session, frame.StepNumber, frame.Attempt, frame.IsRollback))
             return SessionTurn.Refuse(
-                "stale_assignment",
+                ApiError.StaleAssignment,
                 $"step {frame.StepNumber}, attempt {frame.Attempt} of assignment {frame.AssignmentId} is not the attempt in progress"
             );
         turn.Emit(
@@ -218,7 +219,8 @@ internal static partial class SessionMachine
     private static Decision NoteCertificate(SessionTurn turn, CertificateFrame frame)
     {
         if (!Runs(turn.Session, frame.StepNumber, frame.Attempt, frame.IsRollback) || turn.Session.Run?.Stop is not null)
-            return SessionTurn.Refuse("stale_assignment", $"step {frame.StepNumber}, attempt {frame.Attempt} is not in progress or is being stopped");
+            return SessionTurn.Refuse(ApiError.StaleAssignment,
+                $"step {frame.StepNumber}, attempt {frame.Attempt} is not in progress or is being stopped");
         turn.Emit(
             new CertificateIssued
             {
@@ -275,7 +277,7 @@ internal static partial class SessionMachine
             if (hasStopped || result.Status != StepOutcome.Unknown) return SettleLostRun(turn, told.Worker, key, result, hasStopped);
         }
 
-        return SessionTurn.Refuse("stale_assignment", $"assignment {told.Frame.AssignmentId} is no longer valid");
+        return SessionTurn.Refuse(ApiError.StaleAssignment, $"assignment {told.Frame.AssignmentId} is no longer valid");
     }
 
     private static Decision.Settled SettleLostRun(SessionTurn turn, WorkerId worker, RunKey key, StepResultFrame result, bool hasStopped)

@@ -173,7 +173,8 @@ internal static partial class SessionMachine
         if (NoSuchStep(session, vote.StepNumber) is { } none) return none;
         var open = session.OpenApproval!;
         if (vote.Approved && SuppliedValues.FindDerived(session, vote.Actor.Subject, open.Request.StepNumbers) is var (derived, question))
-            return SessionTurn.Refuse("self_approval", $"step {derived} depends on your answer to step {question}, so another person must approve it");
+            return SessionTurn.Refuse(ApiError.SelfApproval,
+                $"step {derived} depends on your answer to step {question}, so another person must approve it");
         return open.Request.StepNumbers.Contains(vote.StepNumber) && (vote.ApprovalId is null || vote.ApprovalId == open.Id)
             ? new Decision.Ballot(open.Id)
             : NotOpen(session, vote);
@@ -187,13 +188,13 @@ internal static partial class SessionMachine
         return meant switch
         {
             { State: ApprovalState.Approved or ApprovalState.Rejected } decided => new Decision.Refused(
-                Refusal.Of("already_decided", $"{decided.DecidedBy} has already approved or rejected {decided.Id}")
+                Refusal.Of(ApiError.AlreadyDecided, $"{decided.DecidedBy} has already approved or rejected {decided.Id}")
                     .With("decided_by", decided.DecidedBy)
                     .With("decided_at", WireTime.Text(decided.ResolvedAt ?? decided.Request.RequestedAt))
             ),
             { State: ApprovalState.Expired } expired when vote.ApprovalId is not null => new Decision.Refused(
-                WithSuccessor(Refusal.Of("approval_expired", $"approval {expired.Id} has expired"), session, expired.Id)),
-            _ => SessionTurn.Refuse("not_awaiting_approval", $"step {vote.StepNumber} has no pending approval"),
+                WithSuccessor(Refusal.Of(ApiError.ApprovalExpired, $"approval {expired.Id} has expired"), session, expired.Id)),
+            _ => SessionTurn.Refuse(ApiError.NotAwaitingApproval, $"step {vote.StepNumber} has no pending approval"),
         };
     }
 
@@ -203,5 +204,5 @@ internal static partial class SessionMachine
     private static Decision? NoSuchStep(Session session, int step) =>
         step >= 1 && step <= session.Steps.Length
             ? null
-            : SessionTurn.Refuse("no_such_step", $"step not found: the run has steps 1 to {session.Steps.Length}");
+            : SessionTurn.Refuse(ApiError.NoSuchStep, $"step not found: the run has steps 1 to {session.Steps.Length}");
 }

@@ -1,5 +1,6 @@
 using Cavra.Actors.Domain.Sessions.Events;
 using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
@@ -14,7 +15,7 @@ internal static partial class SessionMachine
             cancel.OnlyWhileWaiting
             && turn.Session.State is not (SessionState.Queued or SessionState.AssigningWorker or SessionState.WaitingForApproval)
         )
-            return SessionTurn.Refuse("not_awaiting_approval", "the run is not waiting for a worker or an approval");
+            return SessionTurn.Refuse(ApiError.NotAwaitingApproval, "the run is not waiting for a worker or an approval");
         VoidGate(turn);
         if (turn.Session.Run is { } run)
         {
@@ -61,7 +62,7 @@ internal static partial class SessionMachine
                 return AnswerFirst(undoing);
             case DirectiveKind.Rollback:
                 var targets = Rollbacks.OfAll(session);
-                if (targets.IsEmpty) return SessionTurn.Refuse("nothing_to_roll_back", "none of the steps that ran has a rollback");
+                if (targets.IsEmpty) return SessionTurn.Refuse(ApiError.NothingToRollBack, "none of the steps that ran has a rollback");
                 turn.Emit(new SessionDirective { Directive = "rollback", Reason = given.Reason });
                 StartRollback(turn, targets, AfterRollback.Fail, session.Reason);
                 return turn.Done();
@@ -77,7 +78,7 @@ internal static partial class SessionMachine
     }
 
     private static Decision AnswerFirst(OpenQuestion open) => SessionTurn.Refuse(
-        "question_open",
+        ApiError.QuestionOpen,
         $"{(open.IsRollback ? "the rollback of " : "")}step {open.Step.Number} is waiting for an answer: answer it or mark it as failed");
 
     private static StepProgress? Current(Session session) => session.Cursor <= session.Steps.Length ? session.Steps[session.Cursor - 1] : null;
@@ -86,7 +87,8 @@ internal static partial class SessionMachine
     {
         var again = Repeated(turn.Session);
         if (again.IsEmpty)
-            return SessionTurn.Refuse("nothing_to_retry", "there is no failed, rejected or rolled-back step to retry; resume the run to continue");
+            return SessionTurn.Refuse(ApiError.NothingToRetry,
+                "there is no failed, rejected or rolled-back step to retry; resume the run to continue");
         turn.Emit(new SessionDirective { Directive = "retry", Reason = given.Reason });
         foreach (var number in again.Reverse())
         {
@@ -133,11 +135,12 @@ internal static partial class SessionMachine
             if (NoSuchStep(session, number) is { } none) return none;
             var running = session.Run?.Key.Step == number && session.Plan.Steps[number - 1].Rollback is not null;
             if (!running && !Rollbacks.Can(session, number))
-                return SessionTurn.Refuse("nothing_to_roll_back", $"step {number} has not run, has no rollback, or has already been rolled back");
+                return SessionTurn.Refuse(ApiError.NothingToRollBack,
+                    $"step {number} has not run, has no rollback, or has already been rolled back");
         }
         else if (session.Run is null && Rollbacks.OfAll(session).IsEmpty)
         {
-            return SessionTurn.Refuse("nothing_to_roll_back", "none of the steps that ran has a rollback");
+            return SessionTurn.Refuse(ApiError.NothingToRollBack, "none of the steps that ran has a rollback");
         }
 
         if (session.Run is { Stop.Pauses: false }) return SessionTurn.NoOp("already_stopping");

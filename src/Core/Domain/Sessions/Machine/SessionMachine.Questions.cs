@@ -35,11 +35,13 @@ internal static partial class SessionMachine
             return RefuseStaleAnswer(session, given);
         if (given.QuestionId is { } id && id != session.PausedSeq) return RefuseStaleAnswer(session, given);
         if (given.Actor.IsProgram || given.Actor.Owner is not null)
-            return SessionTurn.Refuse("not_eligible", "service accounts and AI agents cannot answer a manual step");
+            return SessionTurn.Refuse(ApiError.NotEligible, "service accounts and AI agents cannot answer a manual step");
         if (open.Question.By is { } by && !given.Actor.Roles.Contains(by))
-            return SessionTurn.Refuse("not_eligible", $"{given.Actor.Subject} is not allowed to answer this step; it requires an answer from {by}");
+            return SessionTurn.Refuse(ApiError.NotEligible,
+                $"{given.Actor.Subject} is not allowed to answer this step; it requires an answer from {by}");
         if (given.CouldNot is null && !open.IsRollback && FindApprovedInAdvance(session, given.StepNumber, given.Actor) is { } approved)
-            return SessionTurn.Refuse("self_approval", $"you approved step {approved}, which depends on this answer, so another person must answer");
+            return SessionTurn.Refuse(ApiError.SelfApproval,
+                $"you approved step {approved}, which depends on this answer, so another person must answer");
         Refusal? refusal = null;
         var found = given.CouldNot is null ? StepAnswers.Read(open.Question, given.Answer, given.Values, out refusal) : null;
         if (refusal is not null) return new Decision.Refused(refusal);
@@ -62,7 +64,7 @@ internal static partial class SessionMachine
             ? $". The run is now waiting on question {session.PausedSeq} for "
                 + $"{(open.IsRollback ? "the rollback of " : "")}step {open.Step.Number}; read it first"
             : "";
-        return SessionTurn.Refuse("no_question", $"{closed}, so your answer was not recorded{current}");
+        return SessionTurn.Refuse(ApiError.NoQuestion, $"{closed}, so your answer was not recorded{current}");
     }
 
     /// <summary>What follows an answer, or that there is none: <paramref name="found"/> is null then.</summary>

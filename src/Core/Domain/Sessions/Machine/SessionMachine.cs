@@ -22,12 +22,12 @@ internal static partial class SessionMachine
         if (session is not null) return Route(new(session, decisionContext), session, input);
         return input is Asked(CreateSession create)
             ? Create(create, decisionContext)
-            : SessionTurn.Refuse("not_found", $"run {decisionContext.Session} not found");
+            : SessionTurn.Refuse(ApiError.NotFound, $"run {decisionContext.Session} not found");
     }
 
     private static Decision Route(SessionTurn turn, Session session, SessionInput input) => (session.State, input) switch
     {
-        (_, Asked(CreateSession)) => SessionTurn.Refuse("already_exists", $"run {session.Id} already exists"),
+        (_, Asked(CreateSession)) => SessionTurn.Refuse(ApiError.AlreadyExists, $"run {session.Id} already exists"),
 
         // The host reports leases itself, once its ledger has said whose they are. An end counts however late it comes.
         (Completed or Failed or Cancelled, Told(_, LeaseFrame)) => SessionTurn.NoOp("already_ended"),
@@ -40,16 +40,16 @@ internal static partial class SessionMachine
         // A terminal state never changes (invariant I4).
         (Completed or Failed or Cancelled, Asked(DecideStep vote)) => NotOpen(session, vote),
         (Completed or Failed or Cancelled, Asked(GiveDirective)) =>
-            SessionTurn.Refuse("not_paused", $"the run is not paused (state: {session.State.WireName()})"),
+            SessionTurn.Refuse(ApiError.NotPaused, $"the run is not paused (state: {session.State.WireName()})"),
         (Completed or Failed or Cancelled, Asked) =>
-            SessionTurn.Refuse("already_ended", $"the run has already ended (state: {session.State.WireName()})"),
+            SessionTurn.Refuse(ApiError.AlreadyEnded, $"the run has already ended (state: {session.State.WireName()})"),
         (Completed or Failed or Cancelled, Offered or TaskSeen or TargetsSeen or OpinionSeen or TimePassed) => SessionTurn.NoOp("already_ended"),
         (Completed or Failed or Cancelled, WorkerGone or WorkerBack or WorkerWanted) => SessionTurn.NoOp("already_ended"),
 
         (Queued or AssigningWorker or WaitingForApproval or Executing, Asked(PauseSession pause)) => Pause(turn, pause),
         (Paused, Asked(PauseSession)) => SessionTurn.NoOp("already_paused"),
         (SessionState.Rollback, Asked(PauseSession)) =>
-            SessionTurn.Refuse("rollback_running", "a rollback in progress cannot be paused; cancel the run to stop it"),
+            SessionTurn.Refuse(ApiError.RollbackRunning, "a rollback in progress cannot be paused; cancel the run to stop it"),
 
         (Queued or AssigningWorker or WaitingForApproval or Executing or Paused or SessionState.Rollback, Asked(CancelSession cancel)) =>
             Cancel(turn, cancel),
@@ -60,11 +60,11 @@ internal static partial class SessionMachine
 
         (Paused, Asked(GiveDirective directive)) => Direct(turn, directive),
         (Queued or AssigningWorker or WaitingForApproval or Executing or SessionState.Rollback, Asked(GiveDirective)) =>
-            SessionTurn.Refuse("not_paused", $"this action requires a paused run (current state: {session.State.WireName()})"),
+            SessionTurn.Refuse(ApiError.NotPaused, $"this action requires a paused run (current state: {session.State.WireName()})"),
 
         (Executing or WaitingForApproval or Paused, Asked(RollBackSession rollback)) => RollBackByHand(turn, rollback),
-        (Queued or AssigningWorker, Asked(RollBackSession)) => SessionTurn.Refuse("nothing_to_roll_back", "no step has run yet"),
-        (SessionState.Rollback, Asked(RollBackSession)) => SessionTurn.Refuse("rollback_running", "a rollback is already in progress"),
+        (Queued or AssigningWorker, Asked(RollBackSession)) => SessionTurn.Refuse(ApiError.NothingToRollBack, "no step has run yet"),
+        (SessionState.Rollback, Asked(RollBackSession)) => SessionTurn.Refuse(ApiError.RollbackRunning, "a rollback is already in progress"),
 
         (WaitingForApproval, Asked(DecideStep vote)) => FindGate(session, vote),
         (Queued or AssigningWorker or Executing or Paused or SessionState.Rollback, Asked(DecideStep vote)) => NotOpen(session, vote),
@@ -115,7 +115,7 @@ internal static partial class SessionMachine
         var plan = create.Plan;
         if (plan.Steps.FirstOrDefault(s => s.Omitted is null && s.Decision.Verdict == Cavra.Actors.Policy.Verdict.Deny) is { } denied)
         {
-            var refusal = Refusal.Of("policy_denied", $"step {denied.Number} ({denied.Name}): {denied.Decision.Reason}");
+            var refusal = Refusal.Of(ApiError.PolicyDenied, $"step {denied.Number} ({denied.Name}): {denied.Decision.Reason}");
             return new Decision.Refused(refusal with { Rules = denied.Decision.Rules });
         }
 

@@ -45,6 +45,6 @@ internal sealed class SessionTurn(Session session, DecisionContext decisionConte
 
     public static Decision NoOp(string code, long acked = 0) => new Decision.NoOp(code) { AckedStreamSeq = acked };
 
-    public static Decision Refuse(string code, string detail, long acked = 0) =>
+    public static Decision Refuse(ApiError code, string detail, long acked = 0) =>
         new Decision.Refused(Refusal.Of(code, detail)) { AckedStreamSeq = acked };
 }
