@@ -9,42 +9,32 @@ namespace Cavra.Actors.ApiHost.Http;
 /// A request's JSON object, read field by field: every field that was not asked for is an error that names it, every wrong one is said with what
 /// would be right, and all of them are said at once. What a reader asks for is also what the OpenAPI document says (<see cref="Shape"/>).
 /// </summary>
-internal sealed class JsonBody : IDisposable
+internal sealed class JsonBody : JsonObjectReader, IDisposable
 {
     /// <summary>A body without fields.</summary>
     public static JsonBody Empty => new(JsonDocument.Parse("{}"));
 
     private readonly JsonDocument _document;
     private readonly HttpContext? _context;
-    private readonly List<string> _known = [];
-    private Dictionary<string, List<string>>? _errors;
-
-    // Only while a reader's fields are asked for.
-    private List<FieldShape>? _fields;
 
     /// <summary>Takes over a document whose root is an object.</summary>
     /// <param name="context">The request, whose installation has the redaction rules.</param>
-    public JsonBody(JsonDocument document, HttpContext? context = null) => (_document, _context) = (document, context);
-
-    /// <summary>The whole object.</summary>
-    public JsonElement Root => _document.RootElement;
-
-    /// <summary>Whether a field that was asked for is wrong.</summary>
-    public bool HasErrors => _errors is not null;
+    public JsonBody(JsonDocument document, HttpContext? context = null)
+        : base(document.RootElement) => (_document, _context) = (document, context);
 
     /// <summary>The fields that a reader asks for, with their bounds; it reads an empty body for that.</summary>
     public static MapShape Shape(Action<JsonBody> read)
     {
         using var body = Empty;
-        body._fields = [];
+        body.StartRecording();
         read(body);
-        return new MapShape("", [.. body._fields]);
+        return body.GetRecordedShape();
     }
 
     /// <summary>Text; null when absent or null.</summary>
     public string? Text(string name, string meaning, int max, bool required = false)
     {
-        _fields?.Add(new(name, new TextShape(meaning, max, AllowEmpty: !required), required));
+        RecordField(name, () => new TextShape(meaning, max, AllowEmpty: !required), required);
         return Text(name, max, required);
     }
 
@@ -64,47 +54,40 @@ internal sealed class JsonBody : IDisposable
     /// <summary>Text that names something: no control characters, no blanks around it.</summary>
     public string? Name(string name, string meaning, int max, bool required = false)
     {
-        _fields?.Add(new(name, new TextShape(meaning, max), required));
+        RecordField(name, () => new TextShape(meaning, max), required);
         var text = Text(name, max, required);
         return text is null || (text.Length > 0 && !text.Any(char.IsControl) && text == text.Trim())
             ? text
-            : Wrong<string>(name, "must not be empty, contain control characters, or start or end with whitespace");
+            : Fail<string>(name, "must not be empty, contain control characters, or start or end with whitespace");
     }
 
     /// <summary>One of a few words; null when absent or null.</summary>
     public string? Word(string name, string meaning, params string[] words)
     {
         const int Longest = 16;
-        _fields?.Add(new(name, new ChoiceShape(meaning, words)));
+        RecordField(name, () => new ChoiceShape(meaning, words));
         var word = Text(name, Longest, required: false);
-        return word is null || words.Contains(word) ? word : Wrong<string>(name, "must be one of " + string.Join(", ", words));
+        return word is null || words.Contains(word) ? word : Fail<string>(name, "must be one of " + string.Join(", ", words));
     }
 
     /// <summary>A moment in RFC 3339; null when absent or null.</summary>
     public DateTimeOffset? Moment(string name, string meaning)
     {
         const int Longest = 40;
-        _fields?.Add(new(name, new MomentShape(meaning)));
-        if (Text(name, Longest, required: false) is not { } text) return null;
-        if (DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var moment))
-            return moment.ToUniversalTime();
-        Fail(name, "must be a time such as 2026-01-31T12:00:00Z");
-        return null;
+        RecordField(name, () => new MomentShape(meaning));
+        return ParseTime(name, Text(name, Longest, required: false));
     }
 
     /// <summary>A boolean; null when absent or null.</summary>
     public bool? Flag(string name, string meaning, bool required = false)
     {
-        _fields?.Add(new(name, new BooleanShape(meaning), required));
-        if (!Find(name, required, out var value)) return null;
-        if (value.ValueKind is JsonValueKind.True or JsonValueKind.False) return value.GetBoolean();
-        Fail(name, "must be true or false");
-        return null;
+        RecordField(name, () => new BooleanShape(meaning), required);
+        return ReadBoolean(name, required);
     }
 
     /// <summary>An integer within bounds; null when absent or null.</summary>
     public int? Integer(string name, string meaning, int min, int max, bool required = false) =>
-        (int?)Integer(name, new IntegerShape(meaning, min, max), $"must be an integer from {min} to {max}", required);
+        (int?)Integer(name, new IntegerShape(meaning, min, max), rule: null, required);
 
     /// <summary>The number of a session.</summary>
     public long? Session(string name) =>
@@ -121,17 +104,14 @@ internal sealed class JsonBody : IDisposable
     public T? OneOf<T>(string name, string meaning, bool required = false)
         where T : struct, Enum
     {
-        _fields?.Add(new(name, Choice<T>(meaning), required));
-        if (!Find(name, required, out var value)) return null;
-        if (value.ValueKind == JsonValueKind.String && WireNames<T>.TryParse(value.GetString()!, out var parsed)) return parsed;
-        Fail(name, "must be one of " + WireNames<T>.All);
-        return null;
+        RecordField(name, () => Choice<T>(meaning), required);
+        return ReadEnum<T>(name, required);
     }
 
     /// <summary>A list of names; null when absent or null.</summary>
     public List<string>? Names(string name, string meaning, int maxItems, int maxLength, bool required = false)
     {
-        _fields?.Add(new(name, new ListShape(meaning, new TextShape("", maxLength), 0, maxItems), required));
+        RecordField(name, () => new ListShape(meaning, new TextShape("", maxLength), 0, maxItems), required);
         return Names(name, maxItems, maxLength, required);
     }
 
@@ -139,7 +119,7 @@ internal sealed class JsonBody : IDisposable
     public IEnumerable<T> Several<T>(string name, string meaning, int maxItems, int maxLength, string rule, bool required = false)
         where T : struct, Enum
     {
-        _fields?.Add(new(name, new ListShape(meaning, Choice<T>(""), 0, maxItems), required));
+        RecordField(name, () => new ListShape(meaning, Choice<T>(""), 0, maxItems), required);
         var several = new List<T>();
         foreach (var word in Names(name, maxItems, maxLength, required) ?? [])
         {
@@ -153,8 +133,8 @@ internal sealed class JsonBody : IDisposable
     /// <summary>An object or a list, whose members the caller reads; null when absent or null.</summary>
     public JsonElement? Element(string name, Shape shape, bool required = false)
     {
-        _fields?.Add(new(name, shape, required));
-        if (!Find(name, required, out var value)) return null;
+        RecordField(name, () => shape, required);
+        if (!TryRead(name, required, out var value)) return null;
         var isList = shape is ListShape;
         if (value.ValueKind == (isList ? JsonValueKind.Array : JsonValueKind.Object)) return value;
         Fail(name, isList ? "must be a list" : "must be an object");
@@ -165,28 +145,17 @@ internal sealed class JsonBody : IDisposable
     public ImmutableArray<T> Objects<T>(string name, string meaning, Func<JsonBody, T> read, bool required = false)
         where T : class
     {
-        var item = _fields is null ? new MapShape("") : Shape(inner => read(inner));
+        var item = IsRecording ? Shape(inner => read(inner)) : new MapShape("");
         if (Element(name, new ListShape(meaning, item, 0, int.MaxValue), required) is not { } list) return [];
         return [.. list.EnumerateArray().Select((value, at) => Within($"{name}[{at}]", value, read)).OfType<T>()];
-    }
-
-    /// <summary>Notes that a field was asked for elsewhere.</summary>
-    public void Know(string name) => _known.Add(name);
-
-    /// <summary>Notes an error of a field.</summary>
-    public void Fail(string field, string message)
-    {
-        _errors ??= [];
-        if (!_errors.TryGetValue(field, out var messages)) _errors[field] = messages = [];
-        messages.Add(message);
     }
 
     /// <summary>Whether all that stands in the body was asked for and right; else answers 400.</summary>
     public async ValueTask<bool> IsGood(HttpContext context)
     {
-        NoteUnknown();
-        if (_errors is null) return true;
-        await ProblemAnswer.Invalid(context, _errors);
+        RejectUnknownFields();
+        if (Errors is null) return true;
+        await ProblemAnswer.Invalid(context, Errors);
         return false;
     }
 
@@ -200,15 +169,6 @@ internal sealed class JsonBody : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _document.Dispose();
-
-    private void NoteUnknown()
-    {
-        foreach (var property in Root.EnumerateObject())
-        {
-            if (!_known.Contains(property.Name))
-                Fail(property.Name.Length <= 100 ? property.Name : property.Name[..100], NearMiss.UnknownField(property.Name, _known));
-        }
-    }
 
     private static void Canonical(JsonElement element, Utf8JsonWriter json, bool top = false)
     {
@@ -241,28 +201,24 @@ internal sealed class JsonBody : IDisposable
 
     private string? Text(string name, int max, bool required)
     {
-        if (!Find(name, required, out var value)) return null;
-        if (value.ValueKind != JsonValueKind.String) return Wrong<string>(name, "must be a string");
-        var text = value.GetString()!;
-        if (text.Length > max) return Wrong<string>(name, $"must have at most {max} characters");
-        return required && string.IsNullOrWhiteSpace(text) ? Wrong<string>(name, "must not be empty") : text;
+        if (!TryRead(name, required, out var value)) return null;
+        if (ToText(value) is not { } text) return Fail<string>(name, "must be a string");
+        if (text.Length > max) return Fail<string>(name, $"must have at most {max} characters");
+        return required && string.IsNullOrWhiteSpace(text) ? Fail<string>(name, "must not be empty") : text;
     }
 
-    private long? Integer(string name, IntegerShape shape, string rule, bool required)
+    private long? Integer(string name, IntegerShape shape, string? rule, bool required)
     {
-        _fields?.Add(new(name, shape, required));
-        if (!Find(name, required, out var value)) return null;
-        if (value.ValueKind == JsonValueKind.Number && value.TryGetInt64(out var number) && number >= shape.Min && number <= shape.Max) return number;
-        Fail(name, rule);
-        return null;
+        RecordField(name, () => shape, required);
+        return ReadInteger(name, shape.Min, shape.Max, required, rule);
     }
 
     private List<string>? Names(string name, int maxItems, int maxLength, bool required)
     {
-        if (!Find(name, required, out var value))
+        if (!TryRead(name, required, out var value))
             return null;
         if (value.ValueKind != JsonValueKind.Array || value.GetArrayLength() > maxItems)
-            return Wrong<List<string>>(name, $"must be a list of at most {maxItems} strings");
+            return Fail<List<string>>(name, $"must be a list of at most {maxItems} strings");
         var names = new List<string>(value.GetArrayLength());
         foreach (var item in value.EnumerateArray())
         {
@@ -272,7 +228,7 @@ internal sealed class JsonBody : IDisposable
                 || text.Length > maxLength
                 || text.Any(char.IsControl)
             )
-                return Wrong<List<string>>(name, $"each item must be a string of 1 to {maxLength} characters");
+                return Fail<List<string>>(name, $"each item must be a string of 1 to {maxLength} characters");
             names.Add(text);
         }
 
@@ -282,26 +238,11 @@ internal sealed class JsonBody : IDisposable
     private T? Within<T>(string place, JsonElement value, Func<JsonBody, T> read)
         where T : class
     {
-        if (value.ValueKind != JsonValueKind.Object) return Wrong<T>(place, "must be an object");
+        if (value.ValueKind != JsonValueKind.Object) return Fail<T>(place, "must be an object");
         using var inner = new JsonBody(JsonDocument.Parse(value.GetRawText()), _context);
         var made = read(inner);
-        inner.NoteUnknown();
-        foreach (var (field, message) in inner._errors?.SelectMany(e => e.Value.Select(m => (e.Key, m))) ?? []) Fail($"{place}.{field}", message);
+        inner.RejectUnknownFields();
+        foreach (var (field, message) in inner.Errors?.SelectMany(e => e.Value.Select(m => (e.Key, m))) ?? []) Fail($"{place}.{field}", message);
         return made;
-    }
-
-    private bool Find(string name, bool required, out JsonElement value)
-    {
-        _known.Add(name);
-        if (Root.TryGetProperty(name, out value) && value.ValueKind != JsonValueKind.Null) return true;
-        if (required) Fail(name, "is required");
-        return false;
-    }
-
-    private T? Wrong<T>(string name, string message)
-        where T : class
-    {
-        Fail(name, message);
-        return null;
     }
 }

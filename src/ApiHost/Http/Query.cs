@@ -4,14 +4,12 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Http;
 
 /// <summary>Reads query parameters; errors are gathered and answered together as 400.</summary>
-internal sealed class Query(HttpContext context)
+internal sealed class Query(HttpContext context) : TextFieldReader
 {
     /// <summary>Items on a page of a list unless asked otherwise.</summary>
     public const int DefaultLimit = 50;
 
     private const int MaxText = 256;
-    private readonly HashSet<string> _known = new(StringComparer.OrdinalIgnoreCase);
-    private Dictionary<string, List<string>>? _errors;
 
     /// <summary>A list's page size, 1..200.</summary>
     public int Limit => (int)Number("limit", DefaultLimit, 1, 200)!.Value;
@@ -19,23 +17,10 @@ internal sealed class Query(HttpContext context)
     /// <summary>A list's cursor; whether it is a good one is the reader's to say.</summary>
     public string? Cursor => Text("cursor");
 
-    /// <summary>Text of at most 256 characters.</summary>
-    public string? Text(string name)
-    {
-        _known.Add(name);
-        var values = context.Request.Query[name];
-        if (values.Count == 0) return null;
-        if (values.Count > 1) return Fail<string>(name, "must be specified only once");
-        var text = values[0] ?? "";
-        return IsBad(text)
-            ? Fail<string>(name, $"must have at most {MaxText} characters and must not contain NUL")
-            : text;
-    }
-
     /// <summary>Texts of a parameter that may be given several times; none when it is absent.</summary>
     public ImmutableArray<string> Texts(string name, int most)
     {
-        _known.Add(name);
+        Know(name);
         var values = context.Request.Query[name];
         if (values.Count > most) Fail<string>(name, $"must be specified at most {most} times");
         else if (values.Any(v => v is null or "" || IsBad(v))) Fail<string>(name, $"must have 1 to {MaxText} characters and must not contain NUL");
@@ -44,54 +29,22 @@ internal sealed class Query(HttpContext context)
     }
 
     /// <summary>An integer within bounds, or the default.</summary>
-    public long? Number(string name, long? absent, long min, long max)
-    {
-        var text = Text(name);
-        if (text is null) return absent;
-        if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= min && number <= max) return number;
-        Fail<string>(name, $"must be an integer from {min} to {max}");
-        return absent ?? min;
-    }
+    public long? Number(string name, long? absent, long min, long max) => Text(name) is null ? absent : ReadInteger(name, min, max) ?? absent ?? min;
 
     /// <summary>true or false.</summary>
-    public bool Flag(string name, bool absent = false)
-    {
-        var text = Text(name);
-        if (text is null) return absent;
-        if (text is not ("true" or "false")) Fail<string>(name, "must be true or false");
-        return text == "true";
-    }
+    public bool Flag(string name, bool absent = false) => ReadBoolean(name) ?? absent;
 
     /// <summary>One of an enum's wire names.</summary>
     public T? OneOf<T>(string name)
-        where T : struct, Enum
-    {
-        var text = Text(name);
-        if (text is null) return null;
-        if (WireNames<T>.TryParse(text, out var value)) return value;
-        Fail<string>(name, "must be one of " + WireNames<T>.All);
-        return null;
-    }
+        where T : struct, Enum => ReadEnum<T>(name);
 
     /// <summary>A moment in RFC 3339.</summary>
-    public DateTimeOffset? Moment(string name)
-    {
-        var text = Text(name);
-        if (text is null)
-            return null;
-        if (DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var moment))
-            return moment.ToUniversalTime();
-        Fail<string>(name, "must be a time such as 2026-01-31T12:00:00Z");
-        return null;
-    }
+    public DateTimeOffset? Moment(string name) => ParseTime(name, Text(name));
 
-    /// <summary>Notes an error of a parameter.</summary>
-    public T? Fail<T>(string name, string message)
-        where T : class
+    /// <summary>Reports an invalid parameter. Only the first error of each parameter is kept.</summary>
+    public override void Fail(string field, string message)
     {
-        _errors ??= [];
-        _errors.TryAdd(name, [message]);
-        return null;
+        if (Errors?.ContainsKey(field) != true) base.Fail(field, message);
     }
 
     /// <summary>
@@ -108,11 +61,24 @@ internal sealed class Query(HttpContext context)
     /// <summary>Whether all parameters were right and none is unknown, which would answer with more than was asked for; else answers 400.</summary>
     public async ValueTask<bool> IsGood()
     {
-        foreach (var (name, problem) in Unknown(context.Request, _known)) Fail<string>(name, problem);
-        if (_errors is null) return true;
-        await ProblemAnswer.Invalid(context, _errors);
+        foreach (var (name, problem) in Unknown(context.Request, KnownNames)) Fail<string>(name, problem);
+        if (Errors is null) return true;
+        await ProblemAnswer.Invalid(context, Errors);
         return false;
     }
+
+    protected override string? FindText(string name)
+    {
+        var values = context.Request.Query[name];
+        if (values.Count == 0) return null;
+        if (values.Count > 1) return Fail<string>(name, "must be specified only once");
+        var text = values[0] ?? "";
+        return IsBad(text)
+            ? Fail<string>(name, $"must have at most {MaxText} characters and must not contain NUL")
+            : text;
+    }
+
+    protected override bool? ToBoolean(string value) => value is "true" or "false" ? value == "true" : null;
 
     private static bool IsBad(string text) => text.Length > MaxText || text.Contains('\0', StringComparison.Ordinal);
 }

@@ -1,4 +1,5 @@
 using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Assurance;
 
@@ -19,18 +20,14 @@ public sealed class ContractViolationException(string message) : Exception(messa
 /// </summary>
 /// <param name="body">A JSON object.</param>
 /// <param name="at">What stands before field names in messages, for objects within the body.</param>
-public sealed class PublicFields(JsonElement body, string at = "")
+public sealed class PublicFields(JsonElement body, string at = "") : JsonObjectReader(body)
 {
     /// <summary>Most characters of a label.</summary>
     public const int MaxLabel = 200;
 
     private const int MaxItems = 100;
     private static readonly JsonElement Nothing = JsonDocument.Parse("{}").RootElement;
-    private readonly HashSet<string> _known = new(StringComparer.Ordinal);
     private readonly List<PublicFields> _within = [];
-
-    // Only while a reader's fields are asked for.
-    private List<Func<FieldShape>>? _fields;
 
     /// <summary>Where fields stand that were not found at the top, for messages.</summary>
     public IReadOnlyDictionary<string, string> Places { get; init; } = ImmutableDictionary<string, string>.Empty;
@@ -40,27 +37,16 @@ public sealed class PublicFields(JsonElement body, string at = "")
     {
         var fields = Recorder();
         read(fields);
-        return fields.Asked();
+        return fields.GetRecordedShape();
     }
 
     /// <summary>Whether a field is there, and not null.</summary>
-    public bool Has(string name) => Given(name, out _);
-
-    /// <summary>Lets fields be that are read elsewhere, or that say nothing.</summary>
-    public void Know(params ReadOnlySpan<string> names)
-    {
-        foreach (var name in names) _known.Add(name);
-    }
+    public bool Has(string name) => TryGetNonNull(name, out _);
 
     /// <summary>Throws for a field that nobody has asked for: ignored, a misspelt one would have its default. Called when all are read.</summary>
     public void RequireKnown()
     {
-        foreach (var field in body.EnumerateObject())
-        {
-            if (!_known.Contains(field.Name)) throw Wrong(
-                field.Name[..Math.Min(field.Name.Length, 100)], NearMiss.UnknownField(field.Name, _known));
-        }
-
+        RejectUnknownFields();
         foreach (var inner in _within) inner.RequireKnown();
     }
 
@@ -70,8 +56,8 @@ public sealed class PublicFields(JsonElement body, string at = "")
     /// <param name="absent">The default; null when it must be given.</param>
     public string Label(string name, string meaning, string? absent = null)
     {
-        Note(name, () => new TextShape(meaning, MaxLabel), absent is null);
-        if (!Find(name, out var value)) return absent ?? Missing(name, "");
+        RecordField(name, () => new TextShape(meaning, MaxLabel), absent is null);
+        if (!TryGetProperty(name, out var value)) return absent ?? Missing(name, "");
         if (value.ValueKind != JsonValueKind.String) throw Wrong(name, "must be a string");
         var text = value.GetString()!.Trim();
         if (text.Length == 0)
@@ -84,8 +70,8 @@ public sealed class PublicFields(JsonElement body, string at = "")
     /// <summary>Free text that may be absent, null or empty.</summary>
     public string Text(string name, string meaning, int max)
     {
-        Note(name, () => new TextShape(meaning, max, AllowEmpty: true));
-        if (!Given(name, out var value))
+        RecordField(name, () => new TextShape(meaning, max, AllowEmpty: true));
+        if (!TryGetNonNull(name, out var value))
             return "";
         return value.ValueKind == JsonValueKind.String && value.GetString()!.Length <= max
             ? value.GetString()!
@@ -95,7 +81,7 @@ public sealed class PublicFields(JsonElement body, string at = "")
     /// <summary>A label that may be absent, null or empty, which are all null here.</summary>
     public string? LabelOrNull(string name, string meaning)
     {
-        Note(name, () => new TextShape(meaning, MaxLabel, AllowEmpty: true));
+        RecordField(name, () => new TextShape(meaning, MaxLabel, AllowEmpty: true));
         return IsSaid(name) ? Label(name, meaning) : null;
     }
 
@@ -109,7 +95,7 @@ public sealed class PublicFields(JsonElement body, string at = "")
     /// <summary>The same for a field that may be absent, null or empty, which are all null here.</summary>
     public string? OneOfOrNull(string name, string meaning, params ReadOnlySpan<string> words)
     {
-        if (_fields is not null) Choice(name, meaning, "", words);
+        if (IsRecording) Choice(name, meaning, "", words);
         return LabelOrNull(name, meaning) is null ? null : OneOf(name, meaning, null, words);
     }
 
@@ -123,18 +109,15 @@ public sealed class PublicFields(JsonElement body, string at = "")
     /// <summary>An integer within bounds; the default when absent.</summary>
     public int Integer(string name, string meaning, int absent, int min, int max)
     {
-        Note(name, () => new IntegerShape(meaning, min, max));
-        if (!Find(name, out var value)) return absent;
-        return value.ValueKind == JsonValueKind.Number && value.TryGetInt32(out var number) && number >= min && number <= max
-            ? number
-            : throw Wrong(name, $"must be an integer from {min} to {max}");
+        RecordField(name, () => new IntegerShape(meaning, min, max));
+        return (int?)ReadInteger(name, min, max) ?? absent;
     }
 
     /// <summary>A number within bounds; the default when absent.</summary>
     public double Number(string name, string meaning, double absent, double min, double max)
     {
-        Note(name, () => new NumberShape(meaning, min, max));
-        if (!Find(name, out var value)) return absent;
+        RecordField(name, () => new NumberShape(meaning, min, max));
+        if (!TryGetProperty(name, out var value)) return absent;
         return value.ValueKind == JsonValueKind.Number && value.TryGetDouble(out var number) && number >= min && number <= max
             ? number
             : throw Wrong(name, string.Create(CultureInfo.InvariantCulture, $"must be a number from {min} to {max}"));
@@ -143,23 +126,18 @@ public sealed class PublicFields(JsonElement body, string at = "")
     /// <summary>A boolean; null when absent.</summary>
     public bool? Flag(string name, string meaning)
     {
-        Note(name, () => new BooleanShape(meaning));
-        if (!Find(name, out var value)) return null;
-        return value.ValueKind is JsonValueKind.True or JsonValueKind.False ? value.GetBoolean() : throw Wrong(name, "must be true or false");
+        RecordField(name, () => new BooleanShape(meaning));
+        return ReadBoolean(name);
     }
 
     /// <summary>A moment in RFC 3339; null when absent or null.</summary>
     public DateTimeOffset? Moment(string name, string meaning)
     {
-        Note(name, () => new MomentShape(meaning));
-        if (!Given(name, out var value))
-            return null;
-        return
-            value.ValueKind == JsonValueKind.String
-            && DateTimeOffset.TryParse(value.GetString(), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var moment)
-            && moment.UtcDateTime.Year is >= 2000 and < 9000
-            ? new DateTimeOffset(moment.UtcTicks - (moment.UtcTicks % TimeSpan.TicksPerMillisecond), TimeSpan.Zero)
-            : throw Wrong(name, "must be a time such as 2026-01-31T12:00:00Z");
+        RecordField(name, () => new MomentShape(meaning));
+        if (!TryGetNonNull(name, out var value)) return null;
+        return ParseTime(name, ToText(value) ?? "") is { Year: >= 2000 and < 9000 } moment
+            ? moment.AddTicks(-(moment.UtcTicks % TimeSpan.TicksPerMillisecond))
+            : throw Wrong(name, InvalidTimeMessage);
     }
 
     /// <summary>Labels; the default when absent.</summary>
@@ -168,8 +146,8 @@ public sealed class PublicFields(JsonElement body, string at = "")
     /// <param name="absent">The default; then an empty list is wrong. Null: nothing, an empty list and null are all the same.</param>
     public ImmutableArray<string> Labels(string name, string meaning, ImmutableArray<string>? absent = null)
     {
-        Note(name, () => new ListShape(meaning, new TextShape("", MaxLabel), absent is null ? 0 : 1, MaxItems));
-        if (!Find(name, out var value)) return absent ?? [];
+        RecordField(name, () => new ListShape(meaning, new TextShape("", MaxLabel), absent is null ? 0 : 1, MaxItems));
+        if (!TryGetProperty(name, out var value)) return absent ?? [];
         if (value.ValueKind == JsonValueKind.Null && absent is null) return [];
         if (value.ValueKind != JsonValueKind.Array || value.GetArrayLength() > MaxItems || (absent is not null && value.GetArrayLength() == 0))
             throw Wrong(name, $"must be a {(absent is null ? "" : "non-empty ")}list of at most {MaxItems} strings");
@@ -190,28 +168,28 @@ public sealed class PublicFields(JsonElement body, string at = "")
     /// <summary>The fields of an object within the body; of an empty one when absent or null.</summary>
     public PublicFields Object(string name, string meaning)
     {
-        if (_fields is not null)
+        if (IsRecording)
         {
             var inner = Recorder();
-            Note(name, () => inner.Asked(meaning));
+            RecordField(name, () => inner.GetRecordedShape(meaning));
             return inner;
         }
 
-        if (!Given(name, out var value)) return new(Nothing, At(name));
+        if (!TryGetNonNull(name, out var value)) return new(Nothing, At(name));
         return value.ValueKind == JsonValueKind.Object ? Within(value, At(name)) : throw Wrong(name, "must be an object");
     }
 
     /// <summary>The members of an object within the body, each read as one; none when absent or null.</summary>
     public ImmutableSortedDictionary<string, T> Members<T>(string name, string meaning, Func<PublicFields, T> read)
     {
-        if (_fields is not null)
+        if (IsRecording)
         {
             var member = Shape(inner => Try(inner, read));
-            Note(name, () => new TableShape(meaning, member, MaxItems, new TextShape("", MaxLabel)));
+            RecordField(name, () => new TableShape(meaning, member, MaxItems, new TextShape("", MaxLabel)));
         }
 
         var members = ImmutableSortedDictionary.CreateBuilder<string, T>(StringComparer.Ordinal);
-        if (!Given(name, out var value)) return members.ToImmutable();
+        if (!TryGetNonNull(name, out var value)) return members.ToImmutable();
         if (value.ValueKind != JsonValueKind.Object || value.EnumerateObject().Count() > MaxItems)
             throw Wrong(name, $"must be an object with at most {MaxItems} entries");
         foreach (var member in value.EnumerateObject())
@@ -226,13 +204,13 @@ public sealed class PublicFields(JsonElement body, string at = "")
     /// <summary>The objects of a list, each read with its place in it.</summary>
     public ImmutableArray<T> Objects<T>(string name, string meaning, Func<PublicFields, int, T> read, int min = 0)
     {
-        if (_fields is not null)
+        if (IsRecording)
         {
             var item = Shape(inner => Try(inner, fields => read(fields, 0)));
-            Note(name, () => new ListShape(meaning, item, min, MaxItems), min > 0);
+            RecordField(name, () => new ListShape(meaning, item, min, MaxItems), min > 0);
         }
 
-        if (!Given(name, out var value))
+        if (!TryGetNonNull(name, out var value))
             return min == 0 ? [] : Missing<ImmutableArray<T>>(name, [], $"must be a list of {min} to {MaxItems} objects");
         if (
             value.ValueKind != JsonValueKind.Array
@@ -251,13 +229,13 @@ public sealed class PublicFields(JsonElement body, string at = "")
     /// <param name="words">The words, for documents; none where they can be combined.</param>
     public string Choice(string name, string meaning, string? absent, params ReadOnlySpan<string> words)
     {
-        if (_fields is not null)
+        if (IsRecording)
         {
             var all = words.ToArray();
-            Note(name, () => all.Length == 0 ? new TextShape(meaning, MaxLabel) : new ChoiceShape(meaning, all), absent is null);
+            RecordField(name, () => all.Length == 0 ? new TextShape(meaning, MaxLabel) : new ChoiceShape(meaning, all), absent is null);
         }
 
-        return !Find(name, out var value) ? absent ?? Missing(name, words.IsEmpty ? "" : words[0])
+        return !TryGetProperty(name, out var value) ? absent ?? Missing(name, words.IsEmpty ? "" : words[0])
             : value.ValueKind == JsonValueKind.String ? value.GetString()!.Trim()
             : "";
     }
@@ -268,6 +246,12 @@ public sealed class PublicFields(JsonElement body, string at = "")
     /// <summary>An error that names a field.</summary>
     public ContractViolationException Wrong(string name, string problem) => new($"{At(name)} {problem}") { Field = At(name), Problem = problem };
 
+    /// <summary>Throws <see cref="ContractViolationException"/>, because the assurance API reports only the first error.</summary>
+    public override void Fail(string field, string message) => throw Wrong(field, message);
+
+    /// <summary>Gets a field even if it is null, because the assurance API rejects null for numbers and Booleans.</summary>
+    protected override bool TryGetValue(string name, out JsonElement value) => TryGetProperty(name, out value);
+
     private static string Sorted(ReadOnlySpan<string> words)
     {
         var sorted = words.ToArray();
@@ -275,14 +259,15 @@ public sealed class PublicFields(JsonElement body, string at = "")
         return string.Join(", ", sorted);
     }
 
-    private static PublicFields Recorder() => new(Nothing) { _fields = [] };
-
-    private MapShape Asked(string meaning = "") => new(meaning, [.. _fields!.Select(field => field()).DistinctBy(field => field.Name)]);
-
-    private void Note(string name, Func<Shape> shape, bool required = false) => _fields?.Add(() => new(name, shape(), required));
+    private static PublicFields Recorder()
+    {
+        var fields = new PublicFields(Nothing);
+        fields.StartRecording();
+        return fields;
+    }
 
     /// <summary>What is read of a required field that is absent, while fields are asked for.</summary>
-    private T Missing<T>(string name, T shown, string problem = "is required") => _fields is null ? throw Wrong(name, problem) : shown;
+    private T Missing<T>(string name, T shown, string problem = "is required") => IsRecording ? shown : throw Wrong(name, problem);
 
     // An empty object within a list may break the rules between its fields.
     private static void Try<T>(PublicFields fields, Func<PublicFields, T> read)
@@ -298,17 +283,9 @@ public sealed class PublicFields(JsonElement body, string at = "")
     }
 
     private bool IsSaid(string name) =>
-        Given(name, out var value) && !(value.ValueKind == JsonValueKind.String && string.IsNullOrWhiteSpace(value.GetString()));
+        TryGetNonNull(name, out var value) && !(value.ValueKind == JsonValueKind.String && string.IsNullOrWhiteSpace(value.GetString()));
 
     private string At(string name) => Places.TryGetValue(name, out var place) ? place : at.Length == 0 ? name : $"{at}.{name}";
-
-    private bool Given(string name, out JsonElement value) => Find(name, out value) && value.ValueKind != JsonValueKind.Null;
-
-    private bool Find(string name, out JsonElement value)
-    {
-        _known.Add(name);
-        return body.TryGetProperty(name, out value);
-    }
 
     private PublicFields Within(JsonElement value, string place)
     {

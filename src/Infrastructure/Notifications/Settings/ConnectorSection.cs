@@ -199,10 +199,7 @@ public static class ConnectorSection
         }
     }
 
-    internal static bool Flag(IConfigurationSection section, string field, bool absent) =>
-        section[field] is not { Length: > 0 } text ? absent
-        : bool.TryParse(text, out var flag) ? flag
-        : throw Wrong(section, field, "must be true or false");
+    private static bool Flag(IConfigurationSection section, string field, bool absent) => new ConnectorFieldReader(section).ReadFlag(field, absent);
 
     internal static ConnectorSettingException Wrong(IConfigurationSection section, string field, string problem) =>
         new($"{section.Path}:{field}", problem);

@@ -17,13 +17,9 @@ internal static class MailSection
         var host = section["host"]?.Trim();
         if (string.IsNullOrEmpty(host) || Uri.CheckHostName(host) == UriHostNameType.Unknown)
             throw ConnectorSection.Wrong(section, "host", "must be the mail server's name or address");
-        var tls = ConnectorSection.Flag(section, "tls", true);
-        var port =
-            section["port"] is { Length: > 0 } text ? text
-            : tls ? "587"
-            : "25";
-        if (!ushort.TryParse(port, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number == 0)
-            throw ConnectorSection.Wrong(section, "port", "must be a port number");
+        var fields = new ConnectorFieldReader(section);
+        var tls = fields.ReadFlag("tls", defaultValue: true);
+        var port = fields.ReadPort("port") ?? (ushort)(tls ? 587 : 25);
         var (user, password) = (secret("username_env"), secret("password_env"));
         if (hasTokens && password is not null) throw ConnectorSection.Wrong(section, "password_env", "cannot be combined with token_url");
         if (!hasTokens && user is null != password is null)
@@ -41,7 +37,7 @@ internal static class MailSection
         var hello = section["helo"] is { Length: > 0 } name ? name.Trim() : null;
         if (hello is not null && Uri.CheckHostName(hello) != UriHostNameType.Dns) throw ConnectorSection.Wrong(
             section, "helo", "must be a fully qualified host name such as cavra.example.org");
-        return new(host, number, tls, user, password, Mailbox(section, "from", section["from"]), to, hello);
+        return new(host, port, tls, user, password, Mailbox(section, "from", section["from"]), to, hello);
     }
 
     /// <summary>A mailbox, also with a display name.</summary>
