@@ -16,8 +16,6 @@ internal sealed class BreakGlassRoutes(
     IGrainFactory grains, IBreakGlassReader reader, IdempotentRequests requests, EnvironmentScope scope, TimeProvider time)
 {
     private const int MaxReason = 2000;
-    private const string Example =
-        """{"break_glass_id":"bg-0011223344556677","state":"active","ticket_id":"INC-1","requested_by":"admin","confirmed_by":"admin2"}""";
 
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
@@ -33,7 +31,7 @@ internal sealed class BreakGlassRoutes(
                 {
                     Status = 201,
                     Answer = typeof(BreakGlassItem),
-                    AnswerExample = Example,
+                    AnswerExample = BreakGlassExamples.Requested,
                     Body = new("BreakGlassRequest", static body => Asked(body)),
                     BodyExample = """{"ticket_id":"INC-1","reason":"both approvers are unreachable","hours":2}""",
                     Codes = [ApiError.ReviewOpen],
@@ -48,7 +46,7 @@ internal sealed class BreakGlassRoutes(
                 new RouteDoc("Confirm and activate another admin's break-glass request")
                 {
                     Answer = typeof(BreakGlassItem),
-                    AnswerExample = Example,
+                    AnswerExample = BreakGlassExamples.Confirmed,
                     Body = BodyDoc.Empty,
                     BodyExample = "{}",
                     Codes = [ApiError.SelfConfirm, ApiError.ReviewOpen, ApiError.AlreadyConfirmed, ApiError.BreakGlassOver],
@@ -63,7 +61,7 @@ internal sealed class BreakGlassRoutes(
                 new RouteDoc("Review and close a break-glass request. This ends the access if it is still active")
                 {
                     Answer = typeof(BreakGlassItem),
-                    AnswerExample = Example,
+                    AnswerExample = BreakGlassExamples.Reviewed,
                     Body = new("BreakGlassReview", static body => Notes(body)),
                     BodyExample = """{"notes":"used once for INC-1, as agreed"}""",
                     Codes = [ApiError.SelfReview, ApiError.AlreadyReviewed, ApiError.NothingToReview],

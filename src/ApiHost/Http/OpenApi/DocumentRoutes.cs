@@ -15,10 +15,10 @@ internal static class DocumentRoutes
     public static void Map(IEndpointRouteBuilder routes)
     {
         var open = routes.MapGroup("").WithMetadata(Access.Open);
-        var document = new Lazy<byte[]>(() => OpenApiDocument.Make(routes.DataSources.SelectMany(s => s.Endpoints)));
+        var document = new Lazy<JsonElement>(() => OpenApiDocument.Make(routes.DataSources.SelectMany(s => s.Endpoints)));
         open.Get(
             "/openapi/v1.json",
-            context => Answer.Bytes(context, StatusCodes.Status200OK, "application/json", document.Value),
+            context => Answer.Json(context, StatusCodes.Status200OK, json => OpenApiDocument.Write(json, document.Value, context.Request.PathBase)),
             new RouteDoc("Get this OpenAPI document") { AnswerExample = """{"openapi":"3.1.0"}""" }
         );
         open.Get(

@@ -52,7 +52,12 @@ internal sealed class NamedSchemas
             "integer" => JsonValue.Create(1),
             "number" => JsonValue.Create(1.0),
             "boolean" => JsonValue.Create(true),
-            _ => JsonValue.Create(shape["format"]?.GetValue<string>() == "date-time" ? "2026-01-31T12:00:00.000Z" : "text"),
+            _ => JsonValue.Create((string?)shape["format"] switch
+            {
+                "date-time" => "2026-01-31T12:00:00.000Z",
+                "date" => "2026-01-31",
+                _ => "text",
+            }),
         };
 
     private JsonNode Name(JsonSchemaExporterContext context, JsonNode node)

@@ -9,8 +9,22 @@ internal static class OpenApiDocument
 {
     private static readonly ApiError[] GenericCodes = [ApiError.Unauthorized, ApiError.Forbidden, ApiError.RateLimited, ApiError.Unavailable];
 
-    /// <summary>The document as UTF-8.</summary>
-    public static byte[] Make(IEnumerable<Endpoint> endpoints)
+    /// <summary>Writes the document with its <c>servers</c> entry, which depends on the path prefix of a reverse proxy.</summary>
+    public static void Write(Utf8JsonWriter json, JsonElement document, PathString pathBase)
+    {
+        json.WriteStartObject();
+        foreach (var property in document.EnumerateObject()) property.WriteTo(json);
+        json.WriteStartArray("servers");
+        json.WriteStartObject();
+        json.WriteString("url", pathBase.HasValue ? pathBase.ToUriComponent() : "/");
+        json.WriteString("description", "The server that provides this document");
+        json.WriteEndObject();
+        json.WriteEndArray();
+        json.WriteEndObject();
+    }
+
+    /// <summary>Creates the part of the document that is the same for every request.</summary>
+    public static JsonElement Make(IEnumerable<Endpoint> endpoints)
     {
         var schemas = new NamedSchemas();
         schemas.All["Problem"] = JsonNode.Parse(ProblemSchema);
@@ -32,6 +46,7 @@ internal static class OpenApiDocument
                 ["title"] = "Cavra Actors",
                 ["version"] = "1",
                 ["description"] = "Runs operational runbooks for tickets, and waits for human approval where policy requires it.",
+                ["license"] = new JsonObject { ["name"] = "Apache License 2.0", ["identifier"] = "Apache-2.0" },
             },
             ["security"] = new JsonArray(new JsonObject { ["bearer"] = new JsonArray() }),
             ["paths"] = new JsonObject(paths.Select(p => KeyValuePair.Create<string, JsonNode?>(p.Key, p.Value))),
@@ -43,7 +58,7 @@ internal static class OpenApiDocument
                 ["schemas"] = schemas.All,
             },
         };
-        return Encoding.UTF8.GetBytes(document.ToJsonString());
+        return JsonElement.Parse(document.ToJsonString());
     }
 
     private const string ProblemSchema =
@@ -191,7 +206,8 @@ internal static class OpenApiDocument
     {
         if (doc.Answer is null)
         {
-            var plain = new JsonObject { ["schema"] = new JsonObject { ["type"] = doc.AnswerType == "application/json" ? "object" : "string" } };
+            var isJson = doc.AnswerType == "application/json" || doc.AnswerType.EndsWith("+json", StringComparison.Ordinal);
+            var plain = new JsonObject { ["schema"] = new JsonObject { ["type"] = isJson ? "object" : "string" } };
             if (doc.AnswerExample is not null) plain["example"] = JsonNode.Parse(doc.AnswerExample);
             return plain;
         }

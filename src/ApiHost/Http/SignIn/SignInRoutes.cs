@@ -39,7 +39,7 @@ internal sealed class SignInRoutes(ApiSettings settings, BrowserSession sessions
                 Codes = [ApiError.Unauthorized, ApiError.Forbidden],
             }
         );
-        open.Delete("/session", SignOut, new RouteDoc("Sign out of the console") { AnswerExample = SignedOut });
+        open.Delete("/session", SignOut, new RouteDoc("Sign out of the console") { AnswerExample = SignedOut, Codes = [ApiError.Forbidden] });
         open.Get(
             "/issuer",
             issuer.Begin,

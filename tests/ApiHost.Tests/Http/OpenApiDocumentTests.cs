@@ -1,0 +1,66 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.ApiHost.Tests.Support;
+using Json.Schema;
+
+namespace Cavra.Actors.ApiHost.Tests.Http;
+
+[Collection(ApiCollection.Name)]
+public sealed class OpenApiDocumentTests(ApiFixture fixture)
+{
+    [Fact]
+    public async Task EveryExample_IsValidAgainstItsSchema()
+    {
+        var response = await fixture.Host.Client(null).Get("/openapi/v1.json");
+        var document = JsonNode.Parse(response.Text.Replace("#/components/schemas/", "#/$defs/", StringComparison.Ordinal))!;
+        var examples = FindExamples(document["paths"]).ToList();
+
+        // One schema with a property per example, so that the shared definitions are compiled only once.
+        var schema = new JsonObject
+        {
+            ["$schema"] = "https://json-schema.org/draft/2020-12/schema",
+            ["$defs"] = document["components"]!["schemas"]!.DeepClone(),
+            ["properties"] = CollectByPath(examples, "schema"),
+        };
+        var result = JsonSchema.FromText(schema.ToJsonString()).Evaluate(
+            JsonSerializer.SerializeToElement(CollectByPath(examples, "example")),
+            new EvaluationOptions { OutputFormat = OutputFormat.Hierarchical, RequireFormatValidation = true });
+
+        examples.Count.ShouldBeGreaterThan(500);
+        result.IsValid.ShouldBeTrue(string.Join('\n', ListErrors(result)));
+    }
+
+    [Fact]
+    public async Task Document_NamesItsServerAndLicense()
+    {
+        var document = await fixture.Host.Client(null).Get("/openapi/v1.json");
+
+        document["servers"].EnumerateArray().ShouldHaveSingleItem().GetProperty("url").GetString().ShouldBe("/");
+        document["info"].GetProperty("license").GetProperty("identifier").GetString().ShouldBe("Apache-2.0");
+    }
+
+    [Fact]
+    public void Write_WithPathPrefix_UsesItAsTheServerUrl()
+    {
+        using var buffer = new MemoryStream();
+
+        using (var json = new Utf8JsonWriter(buffer)) OpenApiDocument.Write(json, JsonElement.Parse("{}"), "/cavra");
+
+        JsonElement.Parse(buffer.ToArray()).GetProperty("servers")[0].GetProperty("url").GetString().ShouldBe("/cavra");
+    }
+
+    private static IEnumerable<JsonObject> FindExamples(JsonNode? node) => node switch
+    {
+        JsonObject media when media.ContainsKey("example") => [media],
+        JsonObject parent => parent.SelectMany(property => FindExamples(property.Value)),
+        JsonArray items => items.SelectMany(FindExamples),
+        _ => [],
+    };
+
+    private static JsonObject CollectByPath(List<JsonObject> examples, string property) =>
+        new(examples.Select(media => KeyValuePair.Create(media.GetPath().Replace('/', ' '), media[property]?.DeepClone())));
+
+    private static IEnumerable<string> ListErrors(EvaluationResults result) => result.IsValid
+        ? []
+        : (result.Errors ?? []).Select(error => $"{result.InstanceLocation}: {error.Value}").Concat((result.Details ?? []).SelectMany(ListErrors));
+}
