@@ -1,5 +1,6 @@
 using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 using Cavra.Actors.Wire;
 using Cavra.Actors.Workers.Channel;
@@ -29,7 +30,7 @@ public sealed partial class AgentLink
     private async Task<ImmutableArray<FrameReceipt>> Report(SessionId session, ImmutableArray<SessionFrame> batch)
     {
         var started = _time.GetTimestamp();
-        for (var pause = FirstRetry; ; pause = pause * 2 < LastRetry ? pause * 2 : LastRetry)
+        for (var attempt = 1; ; attempt++)
         {
             try
             {
@@ -47,7 +48,7 @@ public sealed partial class AgentLink
                 return default;
             }
 
-            await Task.Delay(pause, _time, Closed);
+            await Task.Delay(RetryDelay.Calculate(attempt, FirstRetry, LastRetry), _time, Closed);
         }
     }
 }

@@ -4,6 +4,7 @@ using Cavra.Actors.Notifications.Egress;
 using Cavra.Actors.Notifications.Kinds;
 using Cavra.Actors.Notifications.Sending;
 using Cavra.Actors.Notifications.Settings;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Silo.Notifications;
 
 namespace Cavra.Actors.Silo.Assurance;
@@ -71,8 +72,7 @@ internal sealed class AssuranceConnectors : IAssuranceConnectors, IDisposable
             }
 
             if (++failed > order.Retries) break;
-            var wait = FirstWait * Math.Pow(2, Math.Min(failed - 1, 10));
-            await Task.Delay(wait < share / 4 ? wait : share / 4, _time);
+            await Task.Delay(RetryDelay.Calculate(failed, FirstWait, share / 4), _time);
         }
 
         return new(connector.Type, outcome.Success, outcome.Status, attempt, started, _time.GetUtcNow(), outcome.Error, Shown(connector, request));

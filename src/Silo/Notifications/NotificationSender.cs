@@ -4,6 +4,7 @@ using Cavra.Actors.Notifications.Egress;
 using Cavra.Actors.Notifications.Kinds;
 using Cavra.Actors.Notifications.Sending;
 using Cavra.Actors.Notifications.Settings;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -37,9 +38,7 @@ internal sealed partial class NotificationSender(
     /// <summary>The wait after the n-th failed attempt (1, 2, ...): doubled each time, between half and all of it by chance.</summary>
     internal static TimeSpan WaitAfter(int attempt, TimeSpan first, TimeSpan? asked, double chance)
     {
-        var full = first * Math.Pow(2, Math.Min(attempt - 1, 20));
-        if (full > LongestWait) full = LongestWait;
-        var wait = full * (0.5 + (chance / 2));
+        var wait = RetryDelay.ApplyJitter(RetryDelay.Calculate(attempt, first, LongestWait), chance);
         return asked is { } least && least > wait ? (least < LongestWait ? least : LongestWait) : wait;
     }
 

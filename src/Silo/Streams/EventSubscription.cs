@@ -1,3 +1,4 @@
+using Cavra.Actors.Operations;
 using Cavra.Actors.Streams;
 using Microsoft.Extensions.Logging;
 using Orleans.Streams;
@@ -61,7 +62,6 @@ internal sealed partial class EventSubscription<T> : IEventSubscription
 
     private async Task SubscribeWithRetriesAsync(CancellationToken cancellationToken)
     {
-        var interval = MinRetryInterval;
         for (var attempt = 1; !cancellationToken.IsCancellationRequested; attempt++)
         {
             try
@@ -75,8 +75,8 @@ internal sealed partial class EventSubscription<T> : IEventSubscription
                 LogSubscribeFailed(_log, attempt == 1 ? LogLevel.Warning : LogLevel.Debug, _stream.StreamId, e.Message);
             }
 
+            var interval = RetryDelay.Calculate(attempt, MinRetryInterval, MaxRetryInterval);
             await Task.Delay(interval, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            interval = interval * 2 < MaxRetryInterval ? interval * 2 : MaxRetryInterval;
         }
     }
 

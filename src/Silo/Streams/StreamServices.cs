@@ -1,3 +1,4 @@
+using Cavra.Actors.Operations;
 using Cavra.Actors.Streams;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Runtime.Providers;
@@ -44,6 +45,6 @@ internal static class StreamServices
     /// <summary>From 100 ms to 800 ms. Orleans' default starts at one second.</summary>
     private sealed class DeliveryBackoff : IMessageDeliveryBackoffProvider
     {
-        public TimeSpan Next(int attempt) => TimeSpan.FromMilliseconds(100 << Math.Min(attempt, 3));
+        public TimeSpan Next(int attempt) => RetryDelay.Calculate(attempt + 1, TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(800));
     }
 }

@@ -1,3 +1,5 @@
+using Cavra.Actors.Operations;
+
 namespace Cavra.Actors.WorkerAgent.Channel;
 
 /// <summary>Waiting times between tries: exponential with full jitter, so that a thousand workers do not come back in one instant.</summary>
@@ -10,7 +12,7 @@ internal sealed class Backoff(Random random)
     /// <summary>How long to wait now: between nothing and the bound, which doubles with each try.</summary>
     internal TimeSpan Next()
     {
-        var bound = Math.Min(Longest.TotalMilliseconds, First.TotalMilliseconds * Math.Pow(2, Math.Min(_tries++, 16)));
+        var bound = RetryDelay.Calculate(++_tries, First, Longest).TotalMilliseconds;
         return TimeSpan.FromMilliseconds(random.NextDouble() * bound);
     }
 

@@ -1,3 +1,5 @@
+using Cavra.Actors.Operations;
+
 namespace Cavra.Actors.Assurance;
 
 /// <summary>What is to become of every delivery that somebody did not take.</summary>
@@ -86,7 +88,7 @@ public static class RetryRules
 
     /// <summary>The wait after the n-th failure, in minutes.</summary>
     public static int DelayAfter(int failures, RetryPolicy policy) =>
-        (int)Math.Min(LongestDelayMinutes, policy.RetryDelayMinutes * Math.Pow(policy.BackoffMultiplier, Math.Min(failures, 100) - 1));
+        (int)RetryDelay.Calculate(Math.Min(failures, 100), policy.RetryDelayMinutes, LongestDelayMinutes, policy.BackoffMultiplier);
 
     private static RetryDecision Decide(AuditDeliveryState delivery, ProviderProgress progress, RetryPolicy policy, DateTimeOffset now)
     {

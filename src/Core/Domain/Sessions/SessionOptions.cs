@@ -1,3 +1,4 @@
+using Cavra.Actors.Operations;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions;
@@ -84,8 +85,7 @@ public sealed record SessionOptions
             TargetEnvironment.Staging => ApprovalSlaStaging,
             _ => ApprovalSlaDev,
         };
-        var grown = sla * Math.Pow(2, Math.Min(unanswered, MostDoublings));
-        return grown < RarestApproval ? grown : sla > RarestApproval ? sla : RarestApproval;
+        return RetryDelay.Calculate(Math.Min(unanswered, MostDoublings) + 1, sla, sla > RarestApproval ? sla : RarestApproval);
     }
 
     /// <summary>When approvers are reminded of an approval that was requested and expires then; null for never.</summary>

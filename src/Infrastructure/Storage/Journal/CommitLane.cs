@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Journal;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Storage.Connections;
 using Microsoft.Extensions.Logging;
 using Npgsql;
@@ -26,7 +27,7 @@ internal sealed class CommitLane
     private readonly JournalMetrics? _metrics;
     private readonly Task _loop;
     private NpgsqlConnection? _connection;
-    private TimeSpan _pause;
+    private int _failures;
 
     internal CommitLane(
         int number,
@@ -142,7 +143,7 @@ internal sealed class CommitLane
 
     private async Task LoseConnectionAsync(IReadOnlyList<PendingCommit> group, Exception error)
     {
-        if (_pause == TimeSpan.Zero) _logger.Lost(_number, _connections.Place, error.Message);
+        if (_failures == 0) _logger.Lost(_number, _connections.Place, error.Message);
         _connections.Writes.Note(error);
         foreach (var pending in group)
         {
@@ -156,14 +157,14 @@ internal sealed class CommitLane
             await CloseQuietlyAsync(_connection);
             _connection = null;
         }
-        _pause = _pause == TimeSpan.Zero ? FirstPause : _pause * 2 < LongestPause ? _pause * 2 : LongestPause;
-        await Task.Delay(_pause, _clock);
+        _failures++;
+        await Task.Delay(RetryDelay.Calculate(_failures, FirstPause, LongestPause), _clock);
     }
 
     private void Recovered()
     {
-        if (_pause == TimeSpan.Zero) return;
-        _pause = TimeSpan.Zero;
+        if (_failures == 0) return;
+        _failures = 0;
         _connections.Writes.Works();
         _logger.Recovered(_number);
     }
@@ -171,7 +172,7 @@ internal sealed class CommitLane
     // Only while the database is away do appends get old.
     private void Expire()
     {
-        if (_pause == TimeSpan.Zero) return;
+        if (_failures == 0) return;
         var now = _clock.GetTimestamp();
         foreach (var pending in _waiting.Where(p => p.ExpiresAt <= now)) Complete(pending, new(AppendOutcome.Unavailable));
         _waiting.RemoveAll(p => p.Outcome.IsCompleted);

@@ -1,3 +1,4 @@
+using Cavra.Actors.Operations;
 using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Storage.LocalServer;
@@ -65,7 +66,6 @@ internal sealed class ClusterSupervisor : IAsyncDisposable
 
     private async Task RestartAsync(CancellationToken cancellationToken)
     {
-        var pause = FirstPause;
         for (var attempt = 1; ; attempt++)
         {
             _logger.Died(_control.ProcessId, attempt);
@@ -80,8 +80,7 @@ internal sealed class ClusterSupervisor : IAsyncDisposable
             {
                 _logger.RestartFailed(e.Message);
             }
-            await Task.Delay(pause, _time, cancellationToken);
-            pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
+            await Task.Delay(RetryDelay.Calculate(attempt, FirstPause, LongestPause), _time, cancellationToken);
         }
     }
 }

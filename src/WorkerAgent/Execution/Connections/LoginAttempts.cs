@@ -1,3 +1,4 @@
+using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.StepConnectors;
 using Cavra.Actors.WorkerAgent.Sandbox;
 
@@ -38,9 +39,6 @@ internal sealed class LoginAttempts(ISandboxLauncher launcher, TimeProvider time
     }
 
     /// <summary>Growing, and different for each: hosts that were dropped together must not come back together.</summary>
-    private static TimeSpan PauseAfter(int tries)
-    {
-        var bound = Math.Min(LongestPause.TotalSeconds, FirstPause.TotalSeconds * Math.Pow(2, tries - 1));
-        return TimeSpan.FromSeconds(bound * (0.5 + (Random.Shared.NextDouble() / 2)));
-    }
+    private static TimeSpan PauseAfter(int tries) =>
+        RetryDelay.ApplyJitter(RetryDelay.Calculate(tries, FirstPause, LongestPause), Random.Shared.NextDouble());
 }

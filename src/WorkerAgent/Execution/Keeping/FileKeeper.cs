@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Cavra.Actors.Identity;
+using Cavra.Actors.Operations;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Redaction;
 using Cavra.Actors.Sessions;
@@ -17,6 +18,7 @@ internal sealed class FileKeeper(IAgentServer server, SessionId session, Immutab
 {
     // As long as a worker may be without its orchestrator before its sessions are given up for good.
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(15);
 
     /// <summary>Names and patterns of the files.</summary>
@@ -90,8 +92,8 @@ internal sealed class FileKeeper(IAgentServer server, SessionId session, Immutab
     /// <summary>Asks again while the orchestrator is away.</summary>
     private async Task<T> Patiently<T>(Func<Task<T>> ask, CancellationToken cancellationToken)
     {
-        var (began, pause) = (time.GetTimestamp(), TimeSpan.FromMilliseconds(250));
-        while (true)
+        var began = time.GetTimestamp();
+        for (var attempt = 1; ; attempt++)
         {
             try
             {
@@ -99,8 +101,7 @@ internal sealed class FileKeeper(IAgentServer server, SessionId session, Immutab
             }
             catch (AgentServerException error) when (!IsAnswer(error) && time.GetElapsedTime(began) < Patience)
             {
-                await Task.Delay(pause, time, cancellationToken);
-                pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
+                await Task.Delay(RetryDelay.Calculate(attempt, InitialRetryDelay, LongestPause), time, cancellationToken);
             }
         }
     }
