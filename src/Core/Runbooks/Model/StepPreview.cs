@@ -97,36 +97,43 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
     }
 
     /// <summary>The step that shows what these would do, which differ in their hosts alone.</summary>
-    private static RunbookStep Before(ImmutableArray<RunbookStep> steps, string id)
+    internal static RunbookStep Before(ImmutableArray<RunbookStep> steps, string id)
     {
         var (step, preview) = (steps[0], steps[0].Preview!);
-        return step with
+        // Fields that are not listed keep their defaults. StepPreviewTests fails until a new field is classified.
+        return new RunbookStep
         {
             Name = PlannedPreview.StepName + (steps.Length == 1 ? step.Name : step.Name[..step.Name.LastIndexOf(" (", StringComparison.Ordinal)]),
-            Description = null,
             Command = preview.Command,
-            Preview = null,
             IsPreview = true,
             StepId = id,
             Outputs = [new StepOutputRule(Effect, null, null, null) { Ignore = preview.Ignore }],
             // It changes nothing, as its author says; what it is else, policy sees in its command.
             IsCheck = true,
-            Rollback = null,
-            RequiresRollback = false,
-            Critical = false,
-            Destructive = false,
-            Irreversible = false,
-            BlastRadius = BlastRadius.Low,
-            OnFailure = null,
-            Quorum = null,
-            MaxRetries = null,
-            ActionBudget = null,
-            Expect = new(0, null),
-            Keep = [],
             Rollout = Waves(step),
-            Wave = null,
             Hosts = [.. steps.SelectMany(s => s.Hosts)],
             When = WhenOf(step),
+
+            // Inherited, so that the preview runs in the same environment as its step.
+            Timeout = step.Timeout,
+            Idempotent = step.Idempotent,
+            ConfidenceScore = step.ConfidenceScore,
+            AutoApproveThreshold = step.AutoApproveThreshold,
+            RetryBackoff = step.RetryBackoff,
+            Credentials = step.Credentials,
+            Writable = step.Writable,
+            Network = step.Network,
+            Targets = step.Targets,
+            Cwd = step.Cwd,
+            Connector = step.Connector,
+            Inventory = step.Inventory,
+            Become = step.Become,
+            Lock = step.Lock,
+            Services = step.Services,
+            Folder = step.Folder,
+            Ask = step.Ask,
+            Path = step.Path,
+            Use = step.Use,
         };
     }
 }
