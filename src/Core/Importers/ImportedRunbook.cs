@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Importers.Ansible;
 using Cavra.Actors.Importers.Rundeck;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers;
 
@@ -40,9 +41,9 @@ internal sealed record ImportedRunbook(string Text, IReadOnlyList<MissingPart> M
         if (string.IsNullOrWhiteSpace(text)) throw new ImportException(ImportException.UnknownFormat, 0, "the file is empty");
         if (text.AsSpan().TrimStart().StartsWith("<")) return RundeckJob.Read(RundeckXml.Read(text), file);
         if (AdHocCommands.IsOne(text)) return AdHocCommands.Read(text, file);
-        var root = SourceJson.IsOne(text) ? SourceJson.Read(text) : SourceYaml.Read(text);
+        var root = ImportDialect.Read(text);
         // One job or play without its list.
-        var list = root is SourceMap ? new SourceList(root.Line, [root]) : root as SourceList;
+        var list = root is RawMap ? new RawList(root.Line, [root]) : root as RawList;
         if (list is not null && RundeckJob.IsOne(list)) return RundeckJob.Read(list, file);
         if (list is not null && AnsiblePlaybook.IsOne(list)) return AnsiblePlaybook.Read(list, file);
         throw new ImportException(ImportException.UnknownFormat, root?.Line ?? 1,

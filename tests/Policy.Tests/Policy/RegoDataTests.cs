@@ -142,7 +142,7 @@ public sealed class RegoDataTests
     private static RawMap Read(string name)
     {
         var problems = new ProblemList();
-        var root = YamlTree.Read(File.ReadAllText(Repository.File("policies", name)), problems) as RawMap;
+        var root = RunbookDialect.ReadYaml(File.ReadAllText(Repository.File("policies", name)), problems) as RawMap;
         problems.ToListOrThrow();
         return root!;
     }

@@ -88,5 +88,5 @@ public sealed class RunbookSampleFileTests
     }
 
     private static RawNode Read(string text) =>
-        (PageTree.IsOne(text) ? PageTree.Read(text, new ProblemList()) : YamlTree.Read(text, new ProblemList()))!;
+        (PageTree.IsOne(text) ? PageTree.Read(text, new ProblemList()) : RunbookDialect.ReadYaml(text, new ProblemList()))!;
 }

@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Rollouts;
 
 namespace Cavra.Actors.Importers.Ansible;
@@ -67,9 +68,9 @@ internal static class AdHocCommands
         var name = $"{(module is "command" or "shell" ? "" : module + " ")}{arguments}".Trim();
         new AnsibleTasks(variables, draft).Add(
             name,
-            new SourceField(line, module, new SourceText(line, arguments)),
+            new RawField(line, module, new RawScalar(line, arguments)),
             null,
-            new SourceMap(line, []),
+            new RawMap(line, []),
             scope
         );
     }

@@ -1,3 +1,5 @@
+using Cavra.Actors.Runbooks.Reading;
+
 namespace Cavra.Actors.Importers.Ansible;
 
 /// <summary>Modules for which a plain command says the same, as scripts in which Ansible's templates still stand.</summary>
@@ -41,7 +43,7 @@ internal static class AnsibleModules
     }
 
     /// <summary>The script for a module, or why there is none.</summary>
-    internal static string? Script(string module, SourceNode value, SourceNode? more, out UnknownReference? problem)
+    internal static string? Script(string module, RawNode value, RawNode? more, out UnknownReference? problem)
     {
         var name = NameOf(module);
         var arguments = new ModuleArguments(value, more, name is "command" or "shell" or "raw");

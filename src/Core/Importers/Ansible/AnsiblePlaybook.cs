@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Rollouts;
 
 namespace Cavra.Actors.Importers.Ansible;
@@ -39,19 +40,19 @@ internal static class AnsiblePlaybook
     };
 
     /// <summary>Whether a YAML document is a list of plays.</summary>
-    internal static bool IsOne(SourceNode? root) =>
-        root is SourceList { Items: [SourceMap first, ..] }
+    internal static bool IsOne(RawNode? root) =>
+        root is RawList { Items: [RawMap first, ..] }
         && (first["hosts"] is not null || first.Fields.Any(f => AnsibleModules.NameOf(f.Name) == "import_playbook"));
 
-    internal static RunbookDraft Read(SourceList plays, string file)
+    internal static RunbookDraft Read(RawList plays, string file)
     {
-        var title = plays.Items.OfType<SourceMap>().Select(p => p.Text("name")).FirstOrDefault(n => n is not null);
+        var title = plays.Items.OfType<RawMap>().Select(p => p.Text("name")).FirstOrDefault(n => n is not null);
         var draft = new RunbookDraft(
             $"Imported from the Ansible playbook {Path.GetFileName(file)}.", Path.GetFileName(file), title ?? Path.GetFileNameWithoutExtension(file));
         var variables = new AnsibleVariables(draft);
         foreach (var node in plays.Items)
         {
-            if (node is SourceMap play && play["hosts"] is not null)
+            if (node is RawMap play && play["hosts"] is not null)
                 Play(play, variables, draft);
             else
                 draft.MissStep(
@@ -66,16 +67,16 @@ internal static class AnsiblePlaybook
         return draft;
     }
 
-    private static void Play(SourceMap play, AnsibleVariables variables, RunbookDraft draft)
+    private static void Play(RawMap play, AnsibleVariables variables, RunbookDraft draft)
     {
         // Old playbooks have a list of single variables.
-        IEnumerable<SourceMap> declared = play["vars"] is SourceMap values ? [values] : (play["vars"] as SourceList)?.Items.OfType<SourceMap>() ?? [];
+        IEnumerable<RawMap> declared = play["vars"] is RawMap values ? [values] : (play["vars"] as RawList)?.Items.OfType<RawMap>() ?? [];
         foreach (var some in declared)
             variables.Declare(some);
-        foreach (var prompt in (play["vars_prompt"] as SourceList)?.Items.OfType<SourceMap>() ?? [])
+        foreach (var prompt in (play["vars_prompt"] as RawList)?.Items.OfType<RawMap>() ?? [])
             variables.DeclarePrompt(prompt);
-        var pattern = play["hosts"] is SourceList list
-            ? string.Join(',', list.Items.OfType<SourceText>().Select(h => h.Text))
+        var pattern = play["hosts"] is RawList list
+            ? string.Join(',', list.Items.OfType<RawScalar>().Select(h => h.Text))
             : play.Text("hosts") ?? "";
         var hosts = AnsibleHosts.Read(play.Text("connection") == "local" ? "localhost" : pattern, play["hosts"]!.Line, variables, draft);
         var isFatal = play.IsYes("any_errors_fatal");
@@ -84,9 +85,9 @@ internal static class AnsiblePlaybook
         var tasks = new AnsibleTasks(variables, draft);
         var before = draft.Steps.Count;
         tasks.Read(play["pre_tasks"], scope);
-        foreach (var role in (play["roles"] as SourceList)?.Items ?? [])
+        foreach (var role in (play["roles"] as RawList)?.Items ?? [])
         {
-            var name = role is SourceMap map ? map.Text("role") ?? map.Text("name") : (role as SourceText)?.Text;
+            var name = role is RawMap map ? map.Text("role") ?? map.Text("name") : (role as RawScalar)?.Text;
             draft.MissStep(role.Line, $"Role {name}", $"the role {name}",
                 "import the role's tasks and copy the steps here, or run the playbook unchanged with connector: ansible");
         }
@@ -105,15 +106,15 @@ internal static class AnsiblePlaybook
                 "each step runs on all hosts before the next step starts; combine tasks that must run host by host into one script");
         }
 
-        foreach (var handler in (play["handlers"] as SourceList)?.Items ?? [])
+        foreach (var handler in (play["handlers"] as RawList)?.Items ?? [])
         {
-            var name = (handler as SourceMap)?.Text("name") ?? "Handler";
+            var name = (handler as RawMap)?.Text("name") ?? "Handler";
             draft.MissStep(handler.Line, name, $"the handler '{name}'", "add the handler's command as a step where it is needed");
         }
 
-        foreach (var part in play.Fields.Where(f => !Known.Contains(f.Name) && f is not { Name: "strategy", Value: SourceText { Text: "linear" } }))
+        foreach (var part in play.Fields.Where(f => !Known.Contains(f.Name) && f is not { Name: "strategy", Value: RawScalar { Text: "linear" } }))
         {
-            var shown = part.Value is SourceText { Text.Length: > 0 and < 60 } text ? $"{part.Name}: {text.Text}" : part.Name;
+            var shown = part.Value is RawScalar { Text.Length: > 0 and < 60 } text ? $"{part.Name}: {text.Text}" : part.Name;
             if (Harmless.Contains(part.Name)) draft.Miss(part.Line, part.Name, Instead(part.Name));
             else draft.Open(part.Line, shown, Instead(part.Name));
         }
@@ -134,14 +135,14 @@ internal static class AnsiblePlaybook
         ? (rollout ?? new DraftRollout()) with { StopAfter = "100%" }
         : rollout;
 
-    private static DraftRollout? Rollout(SourceMap play, RunbookDraft draft)
+    private static DraftRollout? Rollout(RawMap play, RunbookDraft draft)
     {
         // A list of two is a first batch that proves the change, and the size of the others.
         var (canary, atOnce) = play["serial"] switch
         {
-            SourceText one => (null, one.Text),
-            SourceList { Items: [SourceText one] } => (null, one.Text),
-            SourceList { Items: [SourceText first, SourceText rest] } when int.TryParse(first.Text, out var hosts) && hosts > 0 => (
+            RawScalar one => (null, one.Text),
+            RawList { Items: [RawScalar one] } => (null, one.Text),
+            RawList { Items: [RawScalar first, RawScalar rest] } when int.TryParse(first.Text, out var hosts) && hosts > 0 => (
                 first.Text,
                 rest.Text
             ),

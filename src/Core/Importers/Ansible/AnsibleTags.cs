@@ -1,19 +1,21 @@
+using Cavra.Actors.Runbooks.Reading;
+
 namespace Cavra.Actors.Importers.Ansible;
 
 /// <summary>Tags decide which tasks run. Without a word from the operator all do, but those with the tag never.</summary>
 internal static class AnsibleTags
 {
     /// <summary>The tags of a play, block or task; a list, or a text with commas.</summary>
-    internal static IEnumerable<string> Of(SourceMap map) => map["tags"] switch
+    internal static IEnumerable<string> Of(RawMap map) => map["tags"] switch
     {
-        SourceText text => Split(text),
-        SourceList list => list.Items.OfType<SourceText>().SelectMany(Split),
+        RawScalar text => Split(text),
+        RawList list => list.Items.OfType<RawScalar>().SelectMany(Split),
         _ => [],
     };
 
     /// <summary>Makes a step that Ansible would skip one that runs when the operator asks for one of its tags.</summary>
     /// <param name="tags">All tags that the task has, also from around it.</param>
-    internal static void Apply(IReadOnlyList<string> tags, SourceMap task, DraftStep step, RunbookDraft draft)
+    internal static void Apply(IReadOnlyList<string> tags, RawMap task, DraftStep step, RunbookDraft draft)
     {
         if (tags.FirstOrDefault(t => t.Contains("{{", StringComparison.Ordinal)) is { } template)
             draft.Open(task.Line, $"the tag {template} of the task '{step.Name}'",
@@ -39,6 +41,6 @@ internal static class AnsibleTags
         return name;
     }
 
-    private static IEnumerable<string> Split(SourceText text) =>
+    private static IEnumerable<string> Split(RawScalar text) =>
         text.Text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 }

@@ -1,3 +1,5 @@
+using Cavra.Actors.Runbooks.Reading;
+
 namespace Cavra.Actors.Importers.Ansible;
 
 /// <summary>What the tasks of a play or block have in common: where and as whom they run, their tags, whether a failure stops the next one.</summary>
@@ -8,11 +10,11 @@ internal sealed record PlayScope(string? Hosts, DraftRollout? Rollout, string? A
     internal bool IgnoresErrors { get; init; }
 
     /// <summary>The same for what stands inside a task or block.</summary>
-    internal PlayScope Within(SourceMap map) => this with
+    internal PlayScope Within(RawMap map) => this with
     {
         Account = AnsibleTasks.AccountOf(map, Account),
         Tags = [.. Tags, .. AnsibleTags.Of(map)],
-        IgnoresErrors = map["ignore_errors"] is SourceText ignores ? ignores.IsYes : IgnoresErrors,
+        IgnoresErrors = map["ignore_errors"] is RawScalar ignores ? ignores.IsYes : IgnoresErrors,
     };
 }
 
@@ -58,12 +60,12 @@ internal sealed class AnsibleTasks(AnsibleVariables variables, RunbookDraft draf
         "block",
     };
 
-    internal void Read(SourceNode? tasks, PlayScope scope, int depth = 0)
+    internal void Read(RawNode? tasks, PlayScope scope, int depth = 0)
     {
         if (depth > MaxDepth) throw new ImportException(ImportException.TooLarge, tasks!.Line, $"blocks are nested deeper than {MaxDepth} levels");
-        foreach (var node in (tasks as SourceList)?.Items ?? [])
+        foreach (var node in (tasks as RawList)?.Items ?? [])
         {
-            if (node is not SourceMap task)
+            if (node is not RawMap task)
                 draft.MissStep(node.Line, "Task", "a task that is not a mapping", "add the command manually");
             else if (task["block"] is { } block && Obstacle(task) is null)
                 Read(block, scope.Within(task), depth + 1);
@@ -73,19 +75,19 @@ internal sealed class AnsibleTasks(AnsibleVariables variables, RunbookDraft draf
     }
 
     /// <summary>The account that `become` asks for; null without it.</summary>
-    internal static string? AccountOf(SourceMap map, string? outer) => map["become"] is SourceText { IsYes: false } ? null
+    internal static string? AccountOf(RawMap map, string? outer) => map["become"] is RawScalar { IsYes: false } ? null
         : map.IsYes("become") || (outer is not null && map["become_user"] is not null) ? map.Text("become_user") ?? outer ?? "root" : outer;
 
-    private static (SourceField Field, string Instead)? Obstacle(SourceMap task)
+    private static (RawField Field, string Instead)? Obstacle(RawMap task)
     {
         foreach (var field in task.Fields)
         {
-            if (field is { Name: "failed_when", Value: SourceText { IsNo: true } } or { Name: "when", Value: SourceText { IsYes: true } }
-                or { Name: "connection", Value: SourceText { Text: "ssh" or "smart" or "paramiko" } })
+            if (field is { Name: "failed_when", Value: RawScalar { IsNo: true } } or { Name: "when", Value: RawScalar { IsYes: true } }
+                or { Name: "connection", Value: RawScalar { Text: "ssh" or "smart" or "paramiko" } })
                 continue;
             if (Deciding.TryGetValue(field.Name, out var instead))
                 return (field, instead);
-            if (field is { Name: "become", Value: SourceText { IsYes: false, IsNo: false, Text.Length: > 0 } })
+            if (field is { Name: "become", Value: RawScalar { IsYes: false, IsNo: false, Text.Length: > 0 } })
                 return (field, "add the command, and set 'become' if it must run as another user");
             if (field.Name is "loop" || field.Name.StartsWith("with_", StringComparison.Ordinal))
                 return (field, "add a step for each value, or move the loop into a script");
@@ -94,11 +96,11 @@ internal sealed class AnsibleTasks(AnsibleVariables variables, RunbookDraft draf
         return null;
     }
 
-    private void Add(SourceMap task, PlayScope scope)
+    private void Add(RawMap task, PlayScope scope)
     {
         var module = task.Fields.FirstOrDefault(f => !Harmless.Contains(f.Name) && !Deciding.ContainsKey(f.Name) && !IsNamed(f.Name));
         var name = task.Text("name")
-            ?? (module is null ? "Task" : $"{AnsibleModules.NameOf(module.Name)} {(module.Value as SourceText)?.Text}".Trim());
+            ?? (module is null ? "Task" : $"{AnsibleModules.NameOf(module.Name)} {(module.Value as RawScalar)?.Text}".Trim());
         if (task.Text("register") is { } register)
             variables.Register(register);
         var before = draft.Steps.Count;
@@ -117,7 +119,7 @@ internal sealed class AnsibleTasks(AnsibleVariables variables, RunbookDraft draf
     }
 
     /// <summary>Adds one call of a module.</summary>
-    internal void Add(string name, SourceField module, SourceNode? arguments, SourceMap task, PlayScope scope)
+    internal void Add(string name, RawField module, RawNode? arguments, RawMap task, PlayScope scope)
     {
         variables.Line = module.Line;
         var step = new DraftStep(task.Line, name)
@@ -126,7 +128,7 @@ internal sealed class AnsibleTasks(AnsibleVariables variables, RunbookDraft draf
             Become = scope.Account,
             Rollout = scope.Rollout,
             ContinuesOnFailure = scope.IgnoresErrors || task["failed_when"] is not null,
-            IsIdempotent = task["changed_when"] is SourceText { IsNo: true },
+            IsIdempotent = task["changed_when"] is RawScalar { IsNo: true },
         };
         variables.IsForShell = AnsibleModules.NameOf(module.Name) is "command" or "shell" or "raw";
         var script = AnsibleModules.Script(module.Name, module.Value, arguments, out var problem);

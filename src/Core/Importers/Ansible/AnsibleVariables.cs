@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Importers.Inventories;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Ansible;
 
@@ -29,17 +30,17 @@ internal sealed partial class AnsibleVariables(RunbookDraft draft)
     /// <summary>Whether that text is for a shell.</summary>
     internal bool IsForShell { get; set; }
 
-    internal void Declare(SourceMap variables)
+    internal void Declare(RawMap variables)
     {
         foreach (var variable in variables.Fields) Declare(variable);
     }
 
     /// <summary>A question to the operator is an input; one whose answer is hidden, a secret.</summary>
-    internal void DeclarePrompt(SourceMap prompt)
+    internal void DeclarePrompt(RawMap prompt)
     {
         var name = prompt.Text("name") ?? "answer";
         if (prompt.Text("encrypt") is { } hash) draft.Miss(prompt.Line, $"{name}: encrypt: {hash}", "save the encrypted value as the credential");
-        if (prompt["private"] is not SourceText { IsYes: false }) _known.TryAdd(name, Secrets.Reference(name, prompt.Line, draft));
+        if (prompt["private"] is not RawScalar { IsYes: false }) _known.TryAdd(name, Secrets.Reference(name, prompt.Line, draft));
         else if (Input(name, prompt.Line) is { } input)
             (input.Default, input.IsRequired, input.Description) = (prompt.Text("default"), prompt.Text("default") is null, prompt.Text("prompt"));
     }
@@ -99,9 +100,9 @@ internal sealed partial class AnsibleVariables(RunbookDraft draft)
         return _known[name];
     }
 
-    private void Declare(SourceField variable)
+    private void Declare(RawField variable)
     {
-        var value = variable.Value as SourceText;
+        var value = variable.Value as RawScalar;
         if (SecretNames.IsLikely(variable.Name, value?.Text ?? "") || value?.Tag.Contains("vault", StringComparison.Ordinal) == true)
         {
             _known.TryAdd(variable.Name, Secrets.Reference(variable.Name, variable.Line, draft));

@@ -1,23 +1,24 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Ansible;
 
 /// <summary>What a module is told. Each argument is taken once; what is left over was not understood, and then the step is not taken.</summary>
 internal sealed partial class ModuleArguments
 {
-    private readonly Dictionary<string, SourceNode> _values = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, RawNode> _values = new(StringComparer.Ordinal);
 
     /// <param name="value">A mapping, or a text such as <c>name=nginx state=restarted</c>.</param>
     /// <param name="more">The task's <c>args</c>.</param>
     /// <param name="isCommand">Whether the text is a command line in which only some names are arguments.</param>
-    internal ModuleArguments(SourceNode value, SourceNode? more, bool isCommand)
+    internal ModuleArguments(RawNode value, RawNode? more, bool isCommand)
     {
         foreach (var field in Fields(value).Concat(Fields(more))) _values.TryAdd(field.Name, field.Value);
-        if (value is not SourceText { Text: var text }) return;
+        if (value is not RawScalar { Text: var text }) return;
         if (isCommand)
         {
             foreach (Match option in CommandOption().Matches(text))
-                _values.TryAdd(option.Groups["name"].Value, new SourceText(value.Line, option.Groups["value"].Value));
+                _values.TryAdd(option.Groups["name"].Value, new RawScalar(value.Line, option.Groups["value"].Value));
             Free = CommandOption().Replace(text, "").Trim();
             return;
         }
@@ -25,7 +26,7 @@ internal sealed partial class ModuleArguments
         foreach (var word in AnsibleWords.Split(text) ?? [text])
         {
             var sign = word.IndexOf('=', StringComparison.Ordinal);
-            if (sign > 0) _values.TryAdd(word[..sign], new SourceText(value.Line, word[(sign + 1)..]));
+            if (sign > 0) _values.TryAdd(word[..sign], new RawScalar(value.Line, word[(sign + 1)..]));
             else Free = $"{Free} {word}".Trim();
         }
     }
@@ -41,7 +42,7 @@ internal sealed partial class ModuleArguments
     {
         foreach (var name in names)
         {
-            if (_values.TryGetValue(name, out var value) && value is SourceText text && _values.Remove(name)) return text.Text;
+            if (_values.TryGetValue(name, out var value) && value is RawScalar text && _values.Remove(name)) return text.Text;
         }
 
         return null;
@@ -52,9 +53,9 @@ internal sealed partial class ModuleArguments
     {
         foreach (var name in names)
         {
-            if (_values.GetValueOrDefault(name) is not SourceList list || !list.Items.All(i => i is SourceText)) continue;
+            if (_values.GetValueOrDefault(name) is not RawList list || !list.Items.All(i => i is RawScalar)) continue;
             _values.Remove(name);
-            return [.. list.Items.Cast<SourceText>().Select(i => i.Text)];
+            return [.. list.Items.Cast<RawScalar>().Select(i => i.Text)];
         }
 
         return Take(names) is { Length: > 0 } one ? one.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) : [];
@@ -63,15 +64,15 @@ internal sealed partial class ModuleArguments
     /// <summary>Names and values of an argument that is a mapping.</summary>
     internal IReadOnlyList<(string Name, string Value)> TakeMap(string name)
     {
-        if (_values.GetValueOrDefault(name) is not SourceMap map || !map.Fields.All(f => f.Value is SourceText)) return [];
+        if (_values.GetValueOrDefault(name) is not RawMap map || !map.Fields.All(f => f.Value is RawScalar)) return [];
         _values.Remove(name);
-        return [.. map.Fields.Select(f => (f.Name, ((SourceText)f.Value).Text))];
+        return [.. map.Fields.Select(f => (f.Name, ((RawScalar)f.Value).Text))];
     }
 
     /// <summary>Yes, no, or null when it is not said.</summary>
-    internal bool? TakeYes(params ReadOnlySpan<string> names) => Take(names) is { } text ? new SourceText(0, text).IsYes : null;
+    internal bool? TakeYes(params ReadOnlySpan<string> names) => Take(names) is { } text ? new RawScalar(0, text).IsYes : null;
 
-    private static IEnumerable<SourceField> Fields(SourceNode? node) => node is SourceMap map ? map.Fields : [];
+    private static IEnumerable<RawField> Fields(RawNode? node) => node is RawMap map ? map.Fields : [];
 
     [GeneratedRegex("""(?<=^|\s)(?<name>chdir|creates|removes|executable|warn|stdin)=("(?<value>[^"]*)"|'(?<value>[^']*)'|(?<value>\S+))(\s+|$)""",
         RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]

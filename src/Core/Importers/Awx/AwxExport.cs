@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Awx;
 
@@ -11,13 +12,13 @@ internal sealed partial class AwxExport
         "job_templates", "workflow_job_templates", "execution_environments", "applications", "schedules",
     };
 
-    private readonly SourceMap _root;
+    private readonly RawMap _root;
     private readonly List<MissingPart> _missing = [];
     private readonly HashSet<string> _named = new(StringComparer.Ordinal);
     private readonly HashSet<string> _ids = new(StringComparer.Ordinal);
-    private readonly List<(string Type, AwxKey Key, SourceMap Map, RunbookDraft Draft)> _made = [];
+    private readonly List<(string Type, AwxKey Key, RawMap Map, RunbookDraft Draft)> _made = [];
 
-    private AwxExport(SourceMap root, string file)
+    private AwxExport(RawMap root, string file)
     {
         (_root, File, Projects, Inventories) = (root, Path.GetFileName(file), new(root), new(root));
     }
@@ -36,21 +37,21 @@ internal sealed partial class AwxExport
     /// <param name="now">The clock, for schedules that have not begun.</param>
     internal static ImportedFolder? Of(string file, string text, DateTimeOffset now)
     {
-        if (!SourceJson.IsOne(text) && !TopLevel().IsMatch(text)) return null;
-        SourceNode? root;
+        if (!ImportDialect.IsJson(text) && !TopLevel().IsMatch(text)) return null;
+        RawNode? root;
         try
         {
-            root = SourceJson.IsOne(text) ? SourceJson.Read(text) : SourceYaml.Read(text);
+            root = ImportDialect.Read(text);
         }
-        catch (ImportException e) when (e.Code == ImportException.Malformed && !SourceJson.IsOne(text))
+        catch (ImportException e) when (e.Code == ImportException.Malformed && !ImportDialect.IsJson(text))
         {
             // What a reader of YAML says may quote the file, and with it a secret.
             throw new ImportException(e.Code, e.Line, "invalid YAML");
         }
 
-        if (root is not SourceMap { Fields.Count: > 0 } map) return null;
+        if (root is not RawMap { Fields.Count: > 0 } map) return null;
         // Other versions may have further lists.
-        if (map["job_templates"] is not SourceList && !map.Fields.All(f => Lists.Contains(f.Name))) return null;
+        if (map["job_templates"] is not RawList && !map.Fields.All(f => Lists.Contains(f.Name))) return null;
         return new AwxExport(map, file).Read(now);
     }
 
@@ -64,8 +65,8 @@ internal sealed partial class AwxExport
     internal RunbookDraft? Find(AwxKey key) => _made.Find(m => m.Key.Fits(key) && (key.Type.Length == 0 || m.Type == key.Type)).Draft;
 
     /// <summary>Whether a credential names an account other than root to become. It is looked at, and never said.</summary>
-    internal bool BecomesOther(SourceMap reference) => AwxKey.Of(reference) is { } key
-        && Objects("credentials").Find(c => AwxKey.OfObject(c).Fits(key))?["inputs"] is SourceMap inputs
+    internal bool BecomesOther(RawMap reference) => AwxKey.Of(reference) is { } key
+        && Objects("credentials").Find(c => AwxKey.OfObject(c).Fits(key))?["inputs"] is RawMap inputs
         && inputs.Text("become_username") is { } account && account != "root";
 
     private ImportedFolder Read(DateTimeOffset now)
@@ -117,7 +118,7 @@ internal sealed partial class AwxExport
         var schedules = new AwxSchedules(now, Inventories);
         foreach (var (_, _, map, draft) in _made)
         {
-            foreach (var schedule in (((map["related"] as SourceMap)?["schedules"] as SourceList)?.Items ?? []).OfType<SourceMap>())
+            foreach (var schedule in (((map["related"] as RawMap)?["schedules"] as RawList)?.Items ?? []).OfType<RawMap>())
                 schedules.Add(schedule, draft);
         }
 
@@ -130,7 +131,7 @@ internal sealed partial class AwxExport
         return schedules.File;
     }
 
-    private void Add(string type, SourceMap map, RunbookDraft draft) => _made.Add((type, AwxKey.OfObject(map), map, draft));
+    private void Add(string type, RawMap map, RunbookDraft draft) => _made.Add((type, AwxKey.OfObject(map), map, draft));
 
     private ImportedFile? Settled(RunbookDraft draft)
     {
@@ -147,10 +148,10 @@ internal sealed partial class AwxExport
         }
     }
 
-    private List<SourceMap> Objects(string name) => [.. ((_root[name] as SourceList)?.Items ?? []).OfType<SourceMap>()];
+    private List<RawMap> Objects(string name) => [.. ((_root[name] as RawList)?.Items ?? []).OfType<RawMap>()];
 
     /// <summary>An id that no other runbook of the export has.</summary>
-    private string Free(SourceMap map)
+    private string Free(RawMap map)
     {
         var id = ImportedRunbook.IdOf(map.Text("name") ?? "");
         var free = id;

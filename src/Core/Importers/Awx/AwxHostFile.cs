@@ -1,4 +1,5 @@
 using System.Text.Encodings.Web;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Awx;
 
@@ -92,14 +93,14 @@ internal sealed class AwxHostFile
     /// <summary>
     /// Hosts carry texts. A false that became a text would be true for Ansible, so what is none stays away, unless it says how to reach a host.
     /// </summary>
-    private void Variables(Utf8JsonWriter json, string field, IReadOnlyList<SourceField>? variables, string owner)
+    private void Variables(Utf8JsonWriter json, string field, IReadOnlyList<RawField>? variables, string owner)
     {
         if (variables is null) _left.Add($"all variables of {owner}");
         json.WriteStartObject(field);
         foreach (var variable in variables ?? [])
         {
             if (AwxSecrets.IsLikely(variable.Name, variable.Value)) _secrets.Add(variable.Name);
-            else if (variable.Value is SourceText text && (variable.Name.StartsWith("ansible_", StringComparison.Ordinal)
+            else if (variable.Value is RawScalar text && (variable.Name.StartsWith("ansible_", StringComparison.Ordinal)
                 || (AwxVariables.IsText(text) && !AwxVariables.HasTemplate(text)))) json.WriteString(variable.Name, text.Text);
             else _left.Add(variable.Name);
         }

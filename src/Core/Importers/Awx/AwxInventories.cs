@@ -1,4 +1,5 @@
 using Cavra.Actors.Importers.Ansible;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Awx;
 
@@ -9,9 +10,9 @@ internal sealed class AwxInventories
     private readonly Dictionary<AwxInventory, AwxHost?> _unclear = [];
     private readonly Dictionary<RunbookDraft, (string Input, AwxScope Scope)> _asked = [];
 
-    internal AwxInventories(SourceMap export)
+    internal AwxInventories(RawMap export)
     {
-        foreach (var map in ((export["inventory"] as SourceList)?.Items ?? []).OfType<SourceMap>())
+        foreach (var map in ((export["inventory"] as RawList)?.Items ?? []).OfType<RawMap>())
         {
             var key = AwxKey.OfObject(map);
             var (name, i) = (GroupOf(key.Name), 2);
@@ -26,7 +27,7 @@ internal sealed class AwxInventories
     internal AwxInventory OwnerOf(string host) => _all.Find(i => !i.IsFound && i.ByName.ContainsKey(host))!;
 
     /// <summary>The hosts of a template: a selector, or the input by which the operator names them.</summary>
-    internal string Hosts(SourceMap template, RunbookDraft draft)
+    internal string Hosts(RawMap template, RunbookDraft draft)
     {
         var scope = ScopeOf(template, draft);
         var limit = template.Text("limit")?.Trim() ?? "";
@@ -35,7 +36,7 @@ internal sealed class AwxInventories
             draft.Open(template["limit"]!.Line, $"limit: {limit}", "set 'hosts' to host names (web-1, web-2) or labels (group=web, site=fra)");
         var question = template.Fields.FirstOrDefault(f => f is
         {
-            Name: "ask_limit_on_launch" or "ask_inventory_on_launch", Value: SourceText { IsYes: true },
+            Name: "ask_limit_on_launch" or "ask_inventory_on_launch", Value: RawScalar { IsYes: true },
         });
         if (question is null) return selector ?? draft.HostsInput(template.Line);
         var name = draft.Inputs.Exists(i => i.Name == "hosts") ? "target_hosts" : "hosts";
@@ -57,7 +58,7 @@ internal sealed class AwxInventories
         _asked.TryGetValue(draft, out var asked) && Narrowed(limit, asked.Scope) is { } hosts ? $"{asked.Input}={hosts}" : null;
 
     /// <summary>Null when a person has to say it; then it is an open point, unless the operator is asked anyway.</summary>
-    private AwxScope? ScopeOf(SourceMap template, RunbookDraft draft)
+    private AwxScope? ScopeOf(RawMap template, RunbookDraft draft)
     {
         if (AwxKey.Of(template["inventory"]) is not { } key)
         {

@@ -1,16 +1,17 @@
 using Cavra.Actors.Hosts;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>An inventory of the export: its hosts with their own variables, and its groups.</summary>
 internal sealed class AwxInventory
 {
-    private readonly SourceMap _map;
+    private readonly RawMap _map;
 
-    internal AwxInventory(AwxKey key, SourceMap map, string group)
+    internal AwxInventory(AwxKey key, RawMap map, string group)
     {
         (Key, _map, Group) = (key, map, group);
-        var related = map["related"] as SourceMap;
+        var related = map["related"] as RawMap;
         Groups = [.. Objects(related, "groups").Select(g => new AwxGroup(g.Text("name") ?? "", g))];
         Hosts = [.. Objects(related, "hosts").Select(h => new AwxHost(h.Text("name") ?? "", h, GroupsOf(h)))];
         ByName = Hosts.DistinctBy(h => h.Name).ToDictionary(h => h.Name, StringComparer.Ordinal);
@@ -20,7 +21,7 @@ internal sealed class AwxInventory
 
     internal int Line => _map.Line;
 
-    internal SourceNode? Variables => _map["variables"];
+    internal RawNode? Variables => _map["variables"];
 
     /// <summary>The group in which its hosts are here, beside their own: a tenant has one inventory.</summary>
     internal string Group { get; }
@@ -40,21 +41,21 @@ internal sealed class AwxInventory
     /// <summary>Whether it has hosts, and each is AWX itself.</summary>
     internal bool IsLocal => Hosts.Count > 0 && Hosts.All(h => h.IsLocal);
 
-    private static IEnumerable<SourceMap> Objects(SourceMap? related, string name) =>
-        ((related?[name] as SourceList)?.Items ?? []).OfType<SourceMap>();
+    private static IEnumerable<RawMap> Objects(RawMap? related, string name) =>
+        ((related?[name] as RawList)?.Items ?? []).OfType<RawMap>();
 
     /// <summary>Both sides may say it.</summary>
-    private IReadOnlyList<string> GroupsOf(SourceMap host)
+    private IReadOnlyList<string> GroupsOf(RawMap host)
     {
         var name = host.Text("name");
-        var own = Objects(host["related"] as SourceMap, "groups").Select(g => g.Text("name"));
+        var own = Objects(host["related"] as RawMap, "groups").Select(g => g.Text("name"));
         var others = Groups.Where(g => g.Hosts.Contains(name)).Select(g => g.Name);
         return [.. own.OfType<string>().Union(others, StringComparer.Ordinal).Order(StringComparer.Ordinal)];
     }
 }
 
 /// <summary>A host of an inventory.</summary>
-internal sealed class AwxHost(string name, SourceMap map, IReadOnlyList<string> groups)
+internal sealed class AwxHost(string name, RawMap map, IReadOnlyList<string> groups)
 {
     internal string Name { get; } = name;
 
@@ -62,38 +63,38 @@ internal sealed class AwxHost(string name, SourceMap map, IReadOnlyList<string> 
 
     internal IReadOnlyList<string> Groups { get; } = groups;
 
-    internal IReadOnlyList<SourceField>? Variables { get; } = AwxVariables.Read(map["variables"]);
+    internal IReadOnlyList<RawField>? Variables { get; } = AwxVariables.Read(map["variables"]);
 
     /// <summary>Whether jobs leave it out.</summary>
-    internal bool IsOff => map["enabled"] is SourceText { IsNo: true };
+    internal bool IsOff => map["enabled"] is RawScalar { IsNo: true };
 
     /// <summary>Whether a play on it runs on the machine of AWX.</summary>
     internal bool IsLocal => Name is "localhost" or "127.0.0.1" or "::1"
-        || Variables?.Any(v => v is { Name: "ansible_connection", Value: SourceText { Text: "local" } }) == true;
+        || Variables?.Any(v => v is { Name: "ansible_connection", Value: RawScalar { Text: "local" } }) == true;
 
     internal bool HasName => InventoryHost.IsName(Name);
 
     /// <summary>Whether another inventory says the same about the host.</summary>
     internal bool IsSame(AwxHost other) =>
         Groups.SequenceEqual(other.Groups, StringComparer.Ordinal) && IsOff == other.IsOff
-        && (map["variables"] as SourceText)?.Text.Trim() == (other.Map["variables"] as SourceText)?.Text.Trim();
+        && (map["variables"] as RawScalar)?.Text.Trim() == (other.Map["variables"] as RawScalar)?.Text.Trim();
 
-    private SourceMap Map => map;
+    private RawMap Map => map;
 }
 
 /// <summary>A group of an inventory.</summary>
-internal sealed class AwxGroup(string name, SourceMap map)
+internal sealed class AwxGroup(string name, RawMap map)
 {
     internal string Name { get; } = name;
 
     internal int Line => map.Line;
 
-    internal SourceNode? Variables => map["variables"];
+    internal RawNode? Variables => map["variables"];
 
     internal IReadOnlySet<string?> Hosts { get; } = Names(map, "hosts");
 
     internal IReadOnlySet<string?> Children { get; } = Names(map, "children");
 
-    private static HashSet<string?> Names(SourceMap map, string related) =>
-        (((map["related"] as SourceMap)?[related] as SourceList)?.Items ?? []).Select(i => AwxKey.Of(i)?.Name).ToHashSet(StringComparer.Ordinal);
+    private static HashSet<string?> Names(RawMap map, string related) =>
+        (((map["related"] as RawMap)?[related] as RawList)?.Items ?? []).Select(i => AwxKey.Of(i)?.Name).ToHashSet(StringComparer.Ordinal);
 }

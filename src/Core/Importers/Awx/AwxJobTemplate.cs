@@ -1,4 +1,5 @@
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Awx;
 
@@ -16,7 +17,7 @@ internal static class AwxJobTemplate
         "type", "url", "created", "modified", "status", "summary_fields",
     };
 
-    internal static RunbookDraft Read(SourceMap template, string id, AwxExport export)
+    internal static RunbookDraft Read(RawMap template, string id, AwxExport export)
     {
         var name = template.Text("name") ?? "Job template";
         var folder = export.Projects.Of(template);
@@ -52,14 +53,14 @@ internal static class AwxJobTemplate
         return draft;
     }
 
-    private static List<SourceField> Variables(SourceMap template, RunbookDraft draft)
+    private static List<RawField> Variables(RawMap template, RunbookDraft draft)
     {
         if (AwxVariables.Read(template["extra_vars"]) is { } read) return [.. read];
         draft.Open(template["extra_vars"]!.Line, "extra_vars that cannot be parsed", "pass each variable with -e NAME=VALUE");
         return [];
     }
 
-    private static void Set(SourceField variable, int line, AwxPlaybook playbook, RunbookDraft draft)
+    private static void Set(RawField variable, int line, AwxPlaybook playbook, RunbookDraft draft)
     {
         if (AwxSecrets.IsLikely(variable.Name, variable.Value))
             playbook.Secret(variable.Name, line);
@@ -67,7 +68,7 @@ internal static class AwxJobTemplate
             draft.Open(line, $"the variable {variable.Name}, which is an Ansible template",
                 "templates in a command are not expanded; put the variable in a file in the playbook directory, such as vars.yml, and add -e "
                     + "@vars.yml");
-        else if (variable.Value is SourceText text && AwxVariables.IsText(text))
+        else if (variable.Value is RawScalar text && AwxVariables.IsText(text))
             playbook.Text(variable.Name, text.Text);
         else if (AwxVariables.Json(variable.Value) is { } json)
             playbook.Json(variable.Name, json);
@@ -76,7 +77,7 @@ internal static class AwxJobTemplate
                 "pass the intended value with -e '{\"NAME\": VALUE}'");
     }
 
-    private static void Options(SourceMap template, AwxPlaybook playbook, RunbookDraft draft)
+    private static void Options(RawMap template, AwxPlaybook playbook, RunbookDraft draft)
     {
         if (template.Text("job_type") is { } type and not "run")
         {
@@ -95,7 +96,7 @@ internal static class AwxJobTemplate
 
     /// <summary>An option with a text, which the operator may be asked for.</summary>
     private static void Option(
-        SourceMap template, string field, string question, string option, string input, string? everything, AwxPlaybook playbook, RunbookDraft draft)
+        RawMap template, string field, string question, string option, string input, string? everything, AwxPlaybook playbook, RunbookDraft draft)
     {
         var value = template.Text(field);
         if (value is not null && AwxVariables.HasTemplate(value))
@@ -120,11 +121,11 @@ internal static class AwxJobTemplate
         }
     }
 
-    private static void Credentials(SourceMap template, AwxPlaybook playbook, AwxExport export, RunbookDraft draft)
+    private static void Credentials(RawMap template, AwxPlaybook playbook, AwxExport export, RunbookDraft draft)
     {
-        foreach (var credential in (((template["related"] as SourceMap)?["credentials"] as SourceList)?.Items ?? []).OfType<SourceMap>())
+        foreach (var credential in (((template["related"] as RawMap)?["credentials"] as RawList)?.Items ?? []).OfType<RawMap>())
         {
-            var (name, type) = (credential.Text("name") ?? "", credential["credential_type"] as SourceMap);
+            var (name, type) = (credential.Text("name") ?? "", credential["credential_type"] as RawMap);
             switch (type?.Text("kind"))
             {
                 case "vault":
@@ -145,7 +146,7 @@ internal static class AwxJobTemplate
     }
 
     /// <summary>Without one a job of AWX never ends by itself.</summary>
-    private static string Timeout(SourceMap template, RunbookDraft draft)
+    private static string Timeout(RawMap template, RunbookDraft draft)
     {
         if (!int.TryParse(template.Text("timeout"), CultureInfo.InvariantCulture, out var seconds) || seconds <= 0)
             return DurationText.Format(Longest);

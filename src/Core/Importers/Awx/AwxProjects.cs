@@ -1,3 +1,4 @@
+using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Importers.Awx;
@@ -6,10 +7,10 @@ namespace Cavra.Actors.Importers.Awx;
 /// Projects: the repositories in which playbooks lie. An export does not have their files, so each becomes a folder that a person puts beside the
 /// runbooks.
 /// </summary>
-internal sealed class AwxProjects(SourceMap export)
+internal sealed class AwxProjects(RawMap export)
 {
-    private readonly List<(AwxKey Key, SourceMap Project)> _projects =
-        [.. ((export["projects"] as SourceList)?.Items ?? []).OfType<SourceMap>().Select(p => (AwxKey.OfObject(p), p))];
+    private readonly List<(AwxKey Key, RawMap Project)> _projects =
+        [.. ((export["projects"] as RawList)?.Items ?? []).OfType<RawMap>().Select(p => (AwxKey.OfObject(p), p))];
 
     private readonly Dictionary<(AwxKey Project, string Branch), AwxFolder> _folders = [];
 
@@ -17,7 +18,7 @@ internal sealed class AwxProjects(SourceMap export)
     internal IEnumerable<AwxFolder> Folders => _folders.Values;
 
     /// <summary>The folder for a template's playbook; null when the template has no project.</summary>
-    internal AwxFolder? Of(SourceMap template)
+    internal AwxFolder? Of(RawMap template)
     {
         if (AwxKey.Of(template["project"]) is not { } key) return null;
         var (found, project) = _projects.Find(p => p.Key.Fits(key));
@@ -31,7 +32,7 @@ internal sealed class AwxProjects(SourceMap export)
     }
 
     /// <summary>How its files come there.</summary>
-    private static string Get(SourceMap? project, string branch, string folder)
+    private static string Get(RawMap? project, string branch, string folder)
     {
         if (project?.Text("scm_url") is not { } url) return $"copy them to {folder}";
         var address = AwxSecrets.Address(url);

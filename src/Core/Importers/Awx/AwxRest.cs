@@ -1,4 +1,5 @@
 using Cavra.Actors.Importers.Rundeck;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Awx;
 
@@ -8,19 +9,19 @@ internal static class AwxRest
     /// <param name="template">A template or a workflow.</param>
     /// <param name="known">Fields that were read, or mean nothing outside AWX.</param>
     /// <param name="draft">Gets the others.</param>
-    internal static void Report(SourceMap template, IReadOnlySet<string> known, RunbookDraft draft)
+    internal static void Report(RawMap template, IReadOnlySet<string> known, RunbookDraft draft)
     {
         foreach (var part in template.Fields.Where(f => !known.Contains(f.Name) && IsSet(f))) draft.Miss(part.Line, part.Name, Instead(part.Name));
-        foreach (var part in (template["related"] as SourceMap)?.Fields ?? [])
+        foreach (var part in (template["related"] as RawMap)?.Fields ?? [])
         {
-            if (part.Name.StartsWith("notification_templates", StringComparison.Ordinal) && part.Value is SourceList { Items.Count: > 0 })
+            if (part.Name.StartsWith("notification_templates", StringComparison.Ordinal) && part.Value is RawList { Items.Count: > 0 })
                 draft.Miss(part.Line, part.Name, "notifications are configured on the server, not in runbooks");
         }
     }
 
-    private static bool IsSet(SourceField field) =>
-        !RundeckJob.IsEmpty(field.Value) && field.Value is not SourceText { IsNo: true }
-        && field is not { Name: "job_slice_count", Value: SourceText { Text: "1" } };
+    private static bool IsSet(RawField field) =>
+        !RundeckJob.IsEmpty(field.Value) && field.Value is not RawScalar { IsNo: true }
+        && field is not { Name: "job_slice_count", Value: RawScalar { Text: "1" } };
 
     private static string Instead(string field) => field switch
     {

@@ -1,4 +1,5 @@
 using Cavra.Actors.Importers.Rundeck;
+using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Importers.Awx;
@@ -24,14 +25,14 @@ internal sealed class AwxSchedules(DateTimeOffset now, AwxInventories inventorie
     internal ImportedFile? File => _text.Length == 0 ? null : new("schedules.sh", Head + _text);
 
     /// <summary>Adds a schedule of a runbook that was made.</summary>
-    internal void Add(SourceMap schedule, RunbookDraft draft)
+    internal void Add(RawMap schedule, RunbookDraft draft)
     {
         var runbook = draft.Id;
         var title = schedule.Text("name") ?? "schedule";
         // It stands with its template and in the list of all.
         if (!_seen.Add((runbook, title))) return;
         var what = $"the schedule {title}";
-        if (schedule["enabled"] is SourceText { IsNo: true })
+        if (schedule["enabled"] is RawScalar { IsNo: true })
         {
             draft.Miss(schedule.Line, $"{what}: it is disabled", "if you need it, add it with 'cavra schedule add'");
             return;
@@ -55,7 +56,7 @@ internal sealed class AwxSchedules(DateTimeOffset now, AwxInventories inventorie
     }
 
     /// <summary>What a schedule answers to the questions of its template; null when the runbook has no input for one.</summary>
-    private string? Inputs(SourceMap schedule, RunbookDraft draft, out string unknown)
+    private string? Inputs(RawMap schedule, RunbookDraft draft, out string unknown)
     {
         var text = new StringBuilder();
         unknown = schedule.Fields.FirstOrDefault(f => !Known.Contains(f.Name) && !RundeckJob.IsEmpty(f.Value))?.Name ?? "";
@@ -78,8 +79,8 @@ internal sealed class AwxSchedules(DateTimeOffset now, AwxInventories inventorie
             if (AwxSecrets.IsLikely(answer.Name, answer.Value)) return null;
             if (AwxVariables.HasTemplate(answer.Value)) return null;
             if (draft.Inputs.Find(i => i.Name == DraftInput.NameOf(answer.Name)) is not { } input) return null;
-            List<SourceText?> values = answer.Value is SourceList list && input.Type == "list" ? [.. list.Items.Select(i => i as SourceText)]
-                : [answer.Value as SourceText];
+            List<RawScalar?> values = answer.Value is RawList list && input.Type == "list" ? [.. list.Items.Select(i => i as RawScalar)]
+                : [answer.Value as RawScalar];
             if (values.Contains(null)) return null;
             foreach (var value in values) text.Append(" --input ").Append(ShellQuoting.Quote($"{input.Name}={value!.Text}"));
         }

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Importers.Inventories;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Awx;
 
@@ -16,13 +17,13 @@ internal static partial class AwxSecrets
         SecretNames.IsLikely(name, value) || value.Contains(Hidden, StringComparison.Ordinal) || InText().IsMatch(value);
 
     /// <summary>Whether one may stand anywhere in a value.</summary>
-    internal static bool IsLikely(string name, SourceNode value) => value switch
+    internal static bool IsLikely(string name, RawNode value) => value switch
     {
         // use_token: true
-        SourceText { IsPlain: true } text when AwxVariables.Json(text) is "true" or "false" or "null" => false,
-        SourceText text => IsLikely(name, text.Text) || text.Tag.Contains("vault", StringComparison.Ordinal),
-        SourceList list => list.Items.Any(i => IsLikely(name, i)),
-        SourceMap map => SecretNames.IsLikely(name, "") || map.Fields.Any(f => IsLikely(f.Name, f.Value)),
+        RawScalar { IsPlain: true } text when AwxVariables.Json(text) is "true" or "false" or "null" => false,
+        RawScalar text => IsLikely(name, text.Text) || text.Tag.Contains("vault", StringComparison.Ordinal),
+        RawList list => list.Items.Any(i => IsLikely(name, i)),
+        RawMap map => SecretNames.IsLikely(name, "") || map.Fields.Any(f => IsLikely(f.Name, f.Value)),
         _ => false,
     };
 

@@ -1,3 +1,5 @@
+using Cavra.Actors.Runbooks.Reading;
+
 namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>The questions that AWX asks before a job starts: inputs, and credentials for the hidden ones.</summary>
@@ -8,17 +10,17 @@ internal static class AwxSurvey
     /// <param name="given">Its variables. Those that a question sets are taken out.</param>
     /// <param name="playbook">Gets a variable for each answer; null for a workflow, which hands them on.</param>
     /// <param name="draft">Gets the inputs.</param>
-    internal static void Read(SourceMap template, List<SourceField> given, AwxPlaybook? playbook, RunbookDraft draft)
+    internal static void Read(RawMap template, List<RawField> given, AwxPlaybook? playbook, RunbookDraft draft)
     {
         if (!template.IsYes("survey_enabled")) return;
-        var survey = (template["related"] as SourceMap)?["survey_spec"] as SourceMap ?? template["survey_spec"] as SourceMap;
-        if (survey?["spec"] is not SourceList questions)
+        var survey = (template["related"] as RawMap)?["survey_spec"] as RawMap ?? template["survey_spec"] as RawMap;
+        if (survey?["spec"] is not RawList questions)
         {
             draft.Open(template.Line, "the survey: it is not in the export", "declare an input for each question, and pass it with -e");
             return;
         }
 
-        foreach (var question in questions.Items.OfType<SourceMap>())
+        foreach (var question in questions.Items.OfType<RawMap>())
         {
             var name = question.Text("variable") ?? "answer";
             var before = given.Find(v => v.Name == name);
@@ -27,7 +29,7 @@ internal static class AwxSurvey
         }
     }
 
-    private static void Ask(SourceMap question, string name, SourceNode? before, AwxPlaybook? playbook, RunbookDraft draft)
+    private static void Ask(RawMap question, string name, RawNode? before, AwxPlaybook? playbook, RunbookDraft draft)
     {
         var type = question.Text("type") ?? "text";
         if (type == "password" || AwxSecrets.IsLikely(name, $"{Default(question, before)}\n{string.Join('\n', Choices(question["choices"]))}"))
@@ -51,7 +53,7 @@ internal static class AwxSurvey
             draft.Open(question.Line, $"the question {name}: unsupported type {type}", "set 'type' and 'pattern' to match what the playbook expects");
     }
 
-    private static DraftInput Input(SourceMap question, string name, string type)
+    private static DraftInput Input(RawMap question, string name, string type)
     {
         var words = new[] { question.Text("question_name"), question.Text("question_description") }.OfType<string>().Select(AwxSecrets.Prose);
         var isText = type is "text" or "textarea";
@@ -65,7 +67,7 @@ internal static class AwxSurvey
         };
     }
 
-    private static void Limits(SourceMap question, DraftInput input, string type, RunbookDraft draft)
+    private static void Limits(RawMap question, DraftInput input, string type, RunbookDraft draft)
     {
         var (least, most) = (Number(question, "min"), Number(question, "max"));
         if (type is "integer" or "float")
@@ -82,7 +84,7 @@ internal static class AwxSurvey
     }
 
     /// <summary>AWX leaves the variable out when nobody answers and there is no default. Here it would be an empty text.</summary>
-    private static void Answer(SourceMap question, SourceNode? before, DraftInput input, string type, RunbookDraft draft)
+    private static void Answer(RawMap question, RawNode? before, DraftInput input, string type, RunbookDraft draft)
     {
         var value = Default(question, before);
         if (AwxVariables.HasTemplate(value))
@@ -95,7 +97,7 @@ internal static class AwxSurvey
 
         if (type == "multiselect") input.Defaults = Lines(value);
         else if (value.Length > 0) input.Default = value;
-        var isEmptyText = type is "text" or "textarea" && question["default"] is SourceText { IsPlain: false };
+        var isEmptyText = type is "text" or "textarea" && question["default"] is RawScalar { IsPlain: false };
         var isEmptyList = type == "multiselect" && question["default"] is not null;
         if (input.Default is not null || input.Defaults.Count > 0 || input.IsRequired || isEmptyText || isEmptyList) return;
         input.IsRequired = true;
@@ -103,23 +105,23 @@ internal static class AwxSurvey
             "it is now a required input; set its default to the playbook's default");
     }
 
-    private static string Default(SourceMap question, SourceNode? before) => question["default"] switch
+    private static string Default(RawMap question, RawNode? before) => question["default"] switch
     {
-        SourceText { Text.Length: > 0 } text => text.Text,
-        SourceList list => string.Join('\n', list.Items.OfType<SourceText>().Select(t => t.Text)),
-        _ => (before as SourceText)?.Text ?? "",
+        RawScalar { Text.Length: > 0 } text => text.Text,
+        RawList list => string.Join('\n', list.Items.OfType<RawScalar>().Select(t => t.Text)),
+        _ => (before as RawScalar)?.Text ?? "",
     };
 
     /// <summary>Old exports have one text with a line for each.</summary>
-    private static string[] Choices(SourceNode? choices) => choices switch
+    private static string[] Choices(RawNode? choices) => choices switch
     {
-        SourceList list => [.. list.Items.OfType<SourceText>().Select(t => t.Text)],
-        SourceText text => Lines(text.Text),
+        RawList list => [.. list.Items.OfType<RawScalar>().Select(t => t.Text)],
+        RawScalar text => Lines(text.Text),
         _ => [],
     };
 
     private static string[] Lines(string text) => text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
-    private static long? Number(SourceMap question, string name) =>
+    private static long? Number(RawMap question, string name) =>
         long.TryParse(question.Text(name), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) ? number : null;
 }

@@ -1,5 +1,6 @@
 using System.Text.Encodings.Web;
 using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Awx;
 
@@ -9,16 +10,16 @@ internal static partial class AwxVariables
     private static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <summary>The variables; null when the text cannot be read.</summary>
-    internal static IReadOnlyList<SourceField>? Read(SourceNode? node)
+    internal static IReadOnlyList<RawField>? Read(RawNode? node)
     {
-        if (node is SourceMap whole) return whole.Fields;
-        if (node is not SourceText { Text: var text } || string.IsNullOrWhiteSpace(text)) return [];
+        if (node is RawMap whole) return whole.Fields;
+        if (node is not RawScalar { Text: var text } || string.IsNullOrWhiteSpace(text)) return [];
         try
         {
-            return (SourceJson.IsOne(text) ? SourceJson.Read(text) : SourceYaml.Read(text)) switch
+            return ImportDialect.Read(text) switch
             {
-                SourceMap map => map.Fields,
-                null or SourceText { Text: "" } => [],
+                RawMap map => map.Fields,
+                null or RawScalar { Text: "" } => [],
                 _ => null,
             };
         }
@@ -29,11 +30,11 @@ internal static partial class AwxVariables
     }
 
     /// <summary>Whether Ansible would fill something in.</summary>
-    internal static bool HasTemplate(SourceNode value) => value switch
+    internal static bool HasTemplate(RawNode value) => value switch
     {
-        SourceText text => HasTemplate(text.Text),
-        SourceList list => list.Items.Any(HasTemplate),
-        SourceMap map => map.Fields.Any(f => HasTemplate(f.Name) || HasTemplate(f.Value)),
+        RawScalar text => HasTemplate(text.Text),
+        RawList list => list.Items.Any(HasTemplate),
+        RawMap map => map.Fields.Any(f => HasTemplate(f.Name) || HasTemplate(f.Value)),
         _ => false,
     };
 
@@ -43,10 +44,10 @@ internal static partial class AwxVariables
         || text.Contains("{#", StringComparison.Ordinal);
 
     /// <summary>Whether a value is a text for Ansible.</summary>
-    internal static bool IsText(SourceNode value) => value is SourceText text && (!text.IsPlain || Scalar(text) is ['"', ..]);
+    internal static bool IsText(RawNode value) => value is RawScalar text && (!text.IsPlain || Scalar(text) is ['"', ..]);
 
     /// <summary>A value as JSON; null where versions of YAML read it differently, such as 0644 or a date.</summary>
-    internal static string? Json(SourceNode value)
+    internal static string? Json(RawNode value)
     {
         using var bytes = new MemoryStream();
         using (var json = new Utf8JsonWriter(bytes, Readable))
@@ -60,19 +61,19 @@ internal static partial class AwxVariables
     /// <summary>A text as JSON.</summary>
     internal static string Quoted(string text) => $"\"{JavaScriptEncoder.UnsafeRelaxedJsonEscaping.Encode(text)}\"";
 
-    private static bool Write(Utf8JsonWriter json, SourceNode value)
+    private static bool Write(Utf8JsonWriter json, RawNode value)
     {
         switch (value)
         {
-            case SourceText text when Scalar(text) is { } written:
+            case RawScalar text when Scalar(text) is { } written:
                 json.WriteRawValue(written);
                 return true;
-            case SourceList list:
+            case RawList list:
                 json.WriteStartArray();
                 if (!list.Items.All(i => Write(json, i))) return false;
                 json.WriteEndArray();
                 return true;
-            case SourceMap map:
+            case RawMap map:
                 json.WriteStartObject();
                 foreach (var field in map.Fields)
                 {
@@ -88,7 +89,7 @@ internal static partial class AwxVariables
     }
 
     /// <summary>A single value as the YAML of AWX reads it, which is that of Ansible: version 1.1.</summary>
-    private static string? Scalar(SourceText text) => text switch
+    private static string? Scalar(RawScalar text) => text switch
     {
         { IsPlain: false } => Quoted(text.Text),
         { Text: "" or "~" or "null" or "Null" or "NULL" } => "null",

@@ -1,4 +1,5 @@
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Awx;
 
@@ -19,11 +20,11 @@ internal static class AwxWorkflow
     ];
 
     /// <summary>The workflows that a workflow starts. A job template may have the name of one.</summary>
-    internal static IEnumerable<AwxKey> Uses(SourceMap workflow) =>
+    internal static IEnumerable<AwxKey> Uses(RawMap workflow) =>
         Nodes(workflow).Select(n => AwxKey.Of(n["unified_job_template"])).OfType<AwxKey>().Where(k => k.Type is "" or "workflow_job_template");
 
     /// <summary>The runbook; null when the nodes branch, which is named.</summary>
-    internal static RunbookDraft? Read(SourceMap workflow, string id, AwxExport export)
+    internal static RunbookDraft? Read(RawMap workflow, string id, AwxExport export)
     {
         var name = workflow.Text("name") ?? "Workflow";
         if (Line(Nodes(workflow)) is not { Count: > 0 } nodes)
@@ -38,7 +39,7 @@ internal static class AwxWorkflow
             Id = id,
             Description = AwxSecrets.Prose(workflow.Text("description")),
         };
-        List<SourceField> variables = [.. AwxVariables.Read(workflow["extra_vars"]) ?? []];
+        List<RawField> variables = [.. AwxVariables.Read(workflow["extra_vars"]) ?? []];
         AwxSurvey.Read(workflow, variables, null, draft);
         Overrides(workflow, $"the workflow {name}", draft);
         AwxRest.Report(workflow, Known, draft);
@@ -48,11 +49,11 @@ internal static class AwxWorkflow
         return draft;
     }
 
-    private static List<SourceMap> Nodes(SourceMap workflow) =>
-        [.. (((workflow["related"] as SourceMap)?["workflow_nodes"] as SourceList)?.Items ?? []).OfType<SourceMap>()];
+    private static List<RawMap> Nodes(RawMap workflow) =>
+        [.. (((workflow["related"] as RawMap)?["workflow_nodes"] as RawList)?.Items ?? []).OfType<RawMap>()];
 
     /// <summary>The nodes in their order, when each but the last is followed by one that needs its success.</summary>
-    private static List<SourceMap>? Line(List<SourceMap> nodes)
+    private static List<RawMap>? Line(List<RawMap> nodes)
     {
         var next = nodes.ToDictionary(n => n, n => Followers(n, "success_nodes"));
         if (nodes.Exists(n => next[n].Count > 1 || Followers(n, "failure_nodes").Count + Followers(n, "always_nodes").Count > 0)) return null;
@@ -68,14 +69,14 @@ internal static class AwxWorkflow
         return line.Count == nodes.Count ? line : null;
     }
 
-    private static List<string> Followers(SourceMap node, string kind) =>
-        [.. (((node["related"] as SourceMap)?[kind] as SourceList)?.Items ?? []).OfType<SourceMap>().Select(n => n.Text("identifier") ?? "")];
+    private static List<string> Followers(RawMap node, string kind) =>
+        [.. (((node["related"] as RawMap)?[kind] as RawList)?.Items ?? []).OfType<RawMap>().Select(n => n.Text("identifier") ?? "")];
 
-    private static string IdOf(SourceMap node) => node.Text("identifier") ?? (node["natural_key"] as SourceMap)?.Text("identifier") ?? "";
+    private static string IdOf(RawMap node) => node.Text("identifier") ?? (node["natural_key"] as RawMap)?.Text("identifier") ?? "";
 
-    private static void Add(SourceMap node, List<SourceField> variables, AwxExport export, RunbookDraft draft)
+    private static void Add(RawMap node, List<RawField> variables, AwxExport export, RunbookDraft draft)
     {
-        if ((node["related"] as SourceMap)?["create_approval_template"] is SourceMap approval)
+        if ((node["related"] as RawMap)?["create_approval_template"] is RawMap approval)
         {
             var question = AwxSecrets.Prose(approval.Text("description")) ?? "Continue with the workflow?";
             var within = long.TryParse(approval.Text("timeout"), CultureInfo.InvariantCulture, out var seconds) && seconds > 0 ? seconds : 0;
@@ -111,9 +112,9 @@ internal static class AwxWorkflow
     }
 
     /// <summary>What the used runbook is given. The workflow's variables win over those of the node.</summary>
-    private static void Inputs(SourceMap node, DraftStep step, RunbookDraft used, List<SourceField> variables, RunbookDraft draft)
+    private static void Inputs(RawMap node, DraftStep step, RunbookDraft used, List<RawField> variables, RunbookDraft draft)
     {
-        List<SourceField> given = [.. variables, .. AwxVariables.Read(node["extra_data"]) ?? []];
+        List<RawField> given = [.. variables, .. AwxVariables.Read(node["extra_data"]) ?? []];
         foreach (var input in used.Inputs)
         {
             var value = given.Find(v => DraftInput.NameOf(v.Name) == input.Name);
@@ -124,7 +125,7 @@ internal static class AwxWorkflow
                     $"{input.Name} for {used.Id}: an input of a different type has the same "
                         + "name", "declare a separate input and pass it under 'with'");
             }
-            else if (value?.Value is SourceText { Text.Length: > 0 } text
+            else if (value?.Value is RawScalar { Text.Length: > 0 } text
                 && !AwxVariables.HasTemplate(text) && !AwxSecrets.IsLikely(value.Name, text))
             {
                 step.With[input.Name] = text.Text;
@@ -147,9 +148,9 @@ internal static class AwxWorkflow
         }
     }
 
-    private static void Overrides(SourceMap map, string owner, RunbookDraft draft)
+    private static void Overrides(RawMap map, string owner, RunbookDraft draft)
     {
-        foreach (var field in map.Fields.Where(f => Given.Contains(f.Name) && f.Value is SourceMap or SourceText { Text.Length: > 0, IsNo: false }))
+        foreach (var field in map.Fields.Where(f => Given.Contains(f.Name) && f.Value is RawMap or RawScalar { Text.Length: > 0, IsNo: false }))
         {
             draft.Open(field.Line, $"{field.Name} of {owner}",
                 "the steps of another runbook cannot be overridden; declare an input in that runbook and set its value under 'with'");

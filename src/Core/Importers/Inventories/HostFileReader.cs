@@ -39,7 +39,7 @@ public static partial class HostFileReader
         }
 
         var isJson = format == HostFileFormat.Json || IsJson(text);
-        var root = isJson ? InventoryTree.Json(text) : IsYaml(text) ? InventoryTree.Yaml(text) : null;
+        var root = isJson ? InventoryDialect.ReadJson(text) : IsYaml(text) ? InventoryDialect.ReadYaml(text) : null;
         if (root is not null && JsonHosts.ListOf(root) is { } list)
         {
             JsonHosts.Read(list, found);

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Rundeck;
 
@@ -34,12 +35,12 @@ internal static partial class RundeckJob
     };
 
     /// <summary>Whether a YAML document is a list of jobs.</summary>
-    internal static bool IsOne(SourceNode? root) =>
-        root is SourceList { Items: [SourceMap first, ..] } && first["sequence"] is not null && first["name"] is not null;
+    internal static bool IsOne(RawNode? root) =>
+        root is RawList { Items: [RawMap first, ..] } && first["sequence"] is not null && first["name"] is not null;
 
-    internal static RunbookDraft Read(SourceList jobs, string file)
+    internal static RunbookDraft Read(RawList jobs, string file)
     {
-        if (jobs.Items is not [SourceMap job, ..])
+        if (jobs.Items is not [RawMap job, ..])
             throw new ImportException(ImportException.UnknownFormat, jobs.Line, "the file contains no jobs");
         var name = job.Text("name") ?? Path.GetFileNameWithoutExtension(file);
         var group = job.Text("group") is { } path ? path.Trim('/') + "/" : "";
@@ -47,7 +48,7 @@ internal static partial class RundeckJob
         {
             Description = job.Text("description"),
         };
-        foreach (var other in jobs.Items.Skip(1).OfType<SourceMap>())
+        foreach (var other in jobs.Items.Skip(1).OfType<RawMap>())
             draft.Miss(other.Line, $"the job {other.Text("name")}", "each runbook holds one job, so move this job to its own file");
         var options = RundeckOptions.Read(job["options"], draft);
         var (hosts, rollout) = RundeckNodes.Read(job, options, draft);
@@ -59,13 +60,13 @@ internal static partial class RundeckJob
         if (job.Text("timeout") is { } timeout) Timeout(timeout, job["timeout"]!.Line, draft);
         foreach (var part in job.Fields.Where(f => !Bookkeeping.Contains(f.Name) && !IsEmpty(f.Value))) Rest(part, draft);
         Switches(job, hosts, draft);
-        if (job["executionEnabled"] is SourceText { IsYes: false } disabled)
+        if (job["executionEnabled"] is RawScalar { IsYes: false } disabled)
             draft.Open(disabled.Line, "executionEnabled: false", "any saved runbook can be started, so save this one only when it is ready to run");
         return draft;
     }
 
     /// <summary>Fields that mean something in one position only; in the other one the product does the same.</summary>
-    private static void Switches(SourceMap job, string? hosts, RunbookDraft draft)
+    private static void Switches(RawMap job, string? hosts, RunbookDraft draft)
     {
         // Runs on the same hosts exclude each other; what acts on no host has nothing to lock.
         if (job.IsYes("multipleExecutions"))
@@ -86,7 +87,7 @@ internal static partial class RundeckJob
                 "nodeFilterEditable: true",
                 "to let the operator select hosts, set hosts: \"{{inputs.hosts}}\" and declare an input of type 'hosts'"
             );
-        if (job["nodesSelectedByDefault"] is SourceText { IsYes: false } none)
+        if (job["nodesSelectedByDefault"] is RawScalar { IsYes: false } none)
             draft.Open(
                 none.Line,
                 "nodesSelectedByDefault: false",
@@ -95,15 +96,15 @@ internal static partial class RundeckJob
     }
 
     /// <summary>Whether a value says nothing, as many of an export.</summary>
-    internal static bool IsEmpty(SourceNode value) => value switch
+    internal static bool IsEmpty(RawNode value) => value switch
     {
-        SourceText text => string.IsNullOrWhiteSpace(text.Text),
-        SourceList list => list.Items.Count == 0,
-        SourceMap map => map.Fields.All(f => IsEmpty(f.Value)),
+        RawScalar text => string.IsNullOrWhiteSpace(text.Text),
+        RawList list => list.Items.Count == 0,
+        RawMap map => map.Fields.All(f => IsEmpty(f.Value)),
         _ => false,
     };
 
-    private static void Rest(SourceField part, RunbookDraft draft)
+    private static void Rest(RawField part, RunbookDraft draft)
     {
         if (part.Name is "orchestrator" or "runnerSelector" or "runner")
             draft.Open(part.Line, part.Name, "set 'hosts' and 'rollout' to control which hosts are used and in what order");

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Rundeck;
 
@@ -11,11 +12,11 @@ internal static partial class RundeckJobReference
     };
 
     /// <summary>The step; what the other job is given by its options becomes <c>with</c>.</summary>
-    internal static DraftStep Read(SourceMap job, string step, RundeckOptions options, RunbookDraft draft)
+    internal static DraftStep Read(RawMap job, string step, RundeckOptions options, RunbookDraft draft)
     {
         var id = ImportedRunbook.IdOf(job.Text("name") ?? "");
         var use = new DraftStep(job.Line, step) { Use = id };
-        var words = Words(job.Text("args") ?? (job["arg"] as SourceMap)?.Text("line") ?? "");
+        var words = Words(job.Text("args") ?? (job["arg"] as RawMap)?.Text("line") ?? "");
         for (var i = 0; i < words.Count; i++)
         {
             var value = i + 1 < words.Count && !Option().IsMatch(words[i + 1]) ? words[i + 1] : null;

@@ -1,3 +1,5 @@
+using Cavra.Actors.Runbooks.Reading;
+
 namespace Cavra.Actors.Importers.Rundeck;
 
 /// <summary>Where a job runs: its node filters as our selector, its dispatch options as rollout.</summary>
@@ -9,14 +11,14 @@ internal static class RundeckNodes
         "filter", "filterExclude", "include", "exclude", "dispatch", "excludeFilterUncheck", "excludePrecedence",
     };
 
-    internal static (string? Hosts, DraftRollout? Rollout) Read(SourceMap job, RundeckOptions options, RunbookDraft draft)
+    internal static (string? Hosts, DraftRollout? Rollout) Read(RawMap job, RundeckOptions options, RunbookDraft draft)
     {
         var filters = job["nodefilters"] switch
         {
-            SourceMap map => map,
+            RawMap map => map,
             // People also write the filter itself there.
-            SourceText { Text.Length: > 0 } text => new SourceMap(text.Line, [new SourceField(text.Line, "filter", text)]),
-            _ => new SourceMap(job.Line, []),
+            RawScalar { Text.Length: > 0 } text => new RawMap(text.Line, [new RawField(text.Line, "filter", text)]),
+            _ => new RawMap(job.Line, []),
         };
         var parts = filters.Fields.Where(f => !f.Name.Equals("dispatch", StringComparison.OrdinalIgnoreCase) && !RundeckJob.IsEmpty(f.Value)).ToList();
         if (!parts.Exists(f => f.Name is "filter" or "filterExclude" or "include" or "exclude"))
@@ -29,12 +31,12 @@ internal static class RundeckNodes
         foreach (var part in parts.Where(f => !Known.Contains(f.Name)))
             draft.Open(part.Line, $"{part.Name} in nodefilters", "add an equivalent selector to the 'hosts' field");
         var hosts = Hosts(parts, options, draft);
-        var dispatch = filters["dispatch"] as SourceMap;
+        var dispatch = filters["dispatch"] as RawMap;
         if (new DraftStep(0, "") { Hosts = hosts }.HasSeveralHosts) Order(dispatch, draft);
         return (hosts, Rollout(dispatch, draft));
     }
 
-    private static string Hosts(List<SourceField> parts, RundeckOptions options, RunbookDraft draft)
+    private static string Hosts(List<RawField> parts, RundeckOptions options, RunbookDraft draft)
     {
         var selector = new RundeckSelector(options, draft);
         // Rundeck does not look at the old filters beside a new one.
@@ -53,32 +55,32 @@ internal static class RundeckNodes
     }
 
     /// <summary>A filter as one text. Old files have a mapping of attributes instead.</summary>
-    private static string? Text(SourceNode value) => value switch
+    private static string? Text(RawNode value) => value switch
     {
-        SourceText text => text.Text.Trim(),
-        SourceMap map when map.Fields.All(f => ValueOf(f.Value) is not null) =>
+        RawScalar text => text.Text.Trim(),
+        RawMap map when map.Fields.All(f => ValueOf(f.Value) is not null) =>
             string.Join(' ', map.Fields.Where(f => !RundeckJob.IsEmpty(f.Value)).Select(f => $"{f.Name}: {ValueOf(f.Value)}")),
         _ => null,
     };
 
-    private static string? ValueOf(SourceNode value) => value switch
+    private static string? ValueOf(RawNode value) => value switch
     {
-        SourceText text => text.Text,
-        SourceList list when list.Items.All(i => i is SourceText) => string.Join(',', list.Items.Cast<SourceText>().Select(i => i.Text)),
+        RawScalar text => text.Text,
+        RawList list when list.Items.All(i => i is RawScalar) => string.Join(',', list.Items.Cast<RawScalar>().Select(i => i.Text)),
         _ => null,
     };
 
-    private static void Order(SourceMap? dispatch, RunbookDraft draft)
+    private static void Order(RawMap? dispatch, RunbookDraft draft)
     {
         foreach (var part in dispatch?.Fields ?? [])
         {
-            if (part.Name == "rankAttribute" || (part.Name == "rankOrder" && part.Value is SourceText { Text: "descending" }))
-                draft.Open(part.Line, $"{part.Name}: {(part.Value as SourceText)?.Text}",
+            if (part.Name == "rankAttribute" || (part.Name == "rankOrder" && part.Value is RawScalar { Text: "descending" }))
+                draft.Open(part.Line, $"{part.Name}: {(part.Value as RawScalar)?.Text}",
                     "hosts are processed in name order; if you need a different order, add a step for each host");
         }
     }
 
-    private static DraftRollout? Rollout(SourceMap? dispatch, RunbookDraft draft)
+    private static DraftRollout? Rollout(RawMap? dispatch, RunbookDraft draft)
     {
         if (dispatch is null) return null;
         var threads = dispatch.Text("threadcount");

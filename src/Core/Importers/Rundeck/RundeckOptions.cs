@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Rundeck;
 
@@ -33,14 +34,14 @@ internal sealed partial class RundeckOptions
     private readonly Dictionary<string, ScriptReference> _options = new(StringComparer.Ordinal);
     private readonly List<(string Name, string Delimiter, DraftInput Input)> _several = [];
 
-    internal static RundeckOptions Read(SourceNode? node, RunbookDraft draft)
+    internal static RundeckOptions Read(RawNode? node, RunbookDraft draft)
     {
         var options = new RundeckOptions();
         // Old files have a mapping of names.
         var fields = node switch
         {
-            SourceList list => list.Items.OfType<SourceMap>().Select(o => (Name: o.Text("name") ?? "", Option: o)),
-            SourceMap map => map.Fields.Select(f => (f.Name, Option: f.Value as SourceMap ?? new SourceMap(f.Line, []))),
+            RawList list => list.Items.OfType<RawMap>().Select(o => (Name: o.Text("name") ?? "", Option: o)),
+            RawMap map => map.Fields.Select(f => (f.Name, Option: f.Value as RawMap ?? new RawMap(f.Line, []))),
             _ => [],
         };
         foreach (var (name, option) in fields) options.Add(name, option, draft);
@@ -69,7 +70,7 @@ internal sealed partial class RundeckOptions
 
     private static string VariableOf(string name) => string.Concat(name.Select(c => char.IsAsciiLetterOrDigit(c) ? char.ToUpperInvariant(c) : '_'));
 
-    private void Add(string name, SourceMap option, RunbookDraft draft)
+    private void Add(string name, RawMap option, RunbookDraft draft)
     {
         var input = new DraftInput(option.Line, DraftInput.NameOf(name));
         if (name.Length == 0 || _options.ContainsKey(name) || draft.Inputs.Exists(i => i.Name == input.Name))
@@ -124,12 +125,12 @@ internal sealed partial class RundeckOptions
         }
     }
 
-    private static void Values(SourceMap option, DraftInput input)
+    private static void Values(RawMap option, DraftInput input)
     {
         var values = option["values"] switch
         {
-            SourceList list => list.Items.OfType<SourceText>().Select(v => v.Text).Distinct(StringComparer.Ordinal).ToList(),
-            SourceText text => [.. text.Text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)],
+            RawList list => list.Items.OfType<RawScalar>().Select(v => v.Text).Distinct(StringComparer.Ordinal).ToList(),
+            RawScalar text => [.. text.Text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)],
             _ => [],
         };
         if (values.Count == 0) return;
@@ -138,7 +139,7 @@ internal sealed partial class RundeckOptions
         else input.Description = $"{input.Description} Examples: {string.Join(", ", values)}.".Trim();
     }
 
-    private static void Missing(string name, SourceMap option, RunbookDraft draft)
+    private static void Missing(string name, RawMap option, RunbookDraft draft)
     {
         if (option.IsYes("isDate"))
             draft.Miss(option.Line, $"option {name}: isDate", "set a pattern such as [0-9]{4}-[0-9]{2}-[0-9]{2}");
@@ -150,7 +151,7 @@ internal sealed partial class RundeckOptions
             );
         if (option.Text("optionValuesPluginType") is not null)
             draft.Miss(option.Line, $"option {name}: values provided by a plugin", "list the allowed values under 'enum'");
-        foreach (var part in option.Fields.Where(f => !Known.Contains(f.Name) && f.Value is not SourceText { Text: "" or "false" }))
+        foreach (var part in option.Fields.Where(f => !Known.Contains(f.Name) && f.Value is not RawScalar { Text: "" or "false" }))
             draft.Miss(
                 part.Line,
                 $"option {name}: {part.Name}",

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Rundeck;
 
@@ -23,10 +24,10 @@ internal static partial class RundeckSteps
     };
 
     /// <param name="place">Says where a step acts.</param>
-    internal static void Read(SourceNode? sequence, RundeckOptions options, RunbookDraft draft, Action<DraftStep> place)
+    internal static void Read(RawNode? sequence, RundeckOptions options, RunbookDraft draft, Action<DraftStep> place)
     {
-        var map = sequence as SourceMap;
-        var commands = (sequence as SourceList ?? map?["commands"] as SourceList)?.Items ?? [];
+        var map = sequence as RawMap;
+        var commands = (sequence as RawList ?? map?["commands"] as RawList)?.Items ?? [];
         if (commands.Count == 0) draft.MissStep(sequence?.Line ?? 1, "Add steps", "the job has no steps", "add the steps manually");
         foreach (var command in commands) Add(command, options, draft, place);
         if (map is null) return;
@@ -51,17 +52,17 @@ internal static partial class RundeckSteps
             draft.Miss(line, $"keepgoing for {used}", "set 'on_failure: continue' on the steps of that runbook");
     }
 
-    private static void Add(SourceNode node, RundeckOptions options, RunbookDraft draft, Action<DraftStep> place)
+    private static void Add(RawNode node, RundeckOptions options, RunbookDraft draft, Action<DraftStep> place)
     {
-        var command = node as SourceMap ?? new SourceMap(node.Line, []);
-        if ((command["enabled"] ?? (command["jobref"] as SourceMap)?["enabled"]) is SourceText { IsYes: false, Text.Length: > 0 })
+        var command = node as RawMap ?? new RawMap(node.Line, []);
+        if ((command["enabled"] ?? (command["jobref"] as RawMap)?["enabled"]) is RawScalar { IsYes: false, Text.Length: > 0 })
         {
             draft.Miss(command.Line, $"the step '{command.Text("description") ?? NameOf(command, Script(command, out _))}': it is disabled",
                 "omit it, or add it as a step with a 'when' condition");
             return;
         }
 
-        if (command["jobref"] is SourceMap { } other && other.Text("name") is { } title)
+        if (command["jobref"] is RawMap { } other && other.Text("name") is { } title)
         {
             draft.Steps.Add(RundeckJobReference.Read(other, command.Text("description") ?? title, options, draft));
             if (command["errorhandler"] is { } late)
@@ -72,7 +73,7 @@ internal static partial class RundeckSteps
         var script = Script(command, out var problem);
         var name = command.Text("description") ?? NameOf(command, script);
         var step = new DraftStep(command.Line, name);
-        if (script is not null && command["errorhandler"] is SourceMap handler) script = WithHandler(script, handler, draft);
+        if (script is not null && command["errorhandler"] is RawMap handler) script = WithHandler(script, handler, draft);
         // Rundeck leaves a script without a first line to the account's shell, which is bash nearly everywhere.
         if (script is not null && !script.StartsWith("#!", StringComparison.Ordinal) && BashSyntax.IsIn(script)) script = "#!/bin/bash\n" + script;
         if (script is not null) problem = StepScript.Write(step, script, RundeckOptions.References(), options.Resolve);
@@ -89,7 +90,7 @@ internal static partial class RundeckSteps
         draft.Steps.Add(step);
     }
 
-    private static void Switches(SourceMap command, string name, RunbookDraft draft)
+    private static void Switches(RawMap command, string name, RunbookDraft draft)
     {
         (string Field, string Instead)[] switches =
         [
@@ -110,25 +111,25 @@ internal static partial class RundeckSteps
             );
     }
 
-    private static string NameOf(SourceMap command, string? script)
+    private static string NameOf(RawMap command, string? script)
     {
-        if (command["jobref"] is SourceMap job) return $"Job {job.Text("uuid")}";
+        if (command["jobref"] is RawMap job) return $"Job {job.Text("uuid")}";
         var lines = (script ?? command.Text("type") ?? "Step").Split('\n').Select(l => l.Trim());
         var line = lines.FirstOrDefault(l => l.Length > 0 && l[0] != '#' && !l.StartsWith("set -", StringComparison.Ordinal)) ?? "Script";
         return line.Length > 60 ? line[..57] + "..." : line;
     }
 
     /// <summary>The step as one script, or why there is none.</summary>
-    private static string? Script(SourceMap command, out UnknownReference? problem)
+    private static string? Script(RawMap command, out UnknownReference? problem)
     {
         problem = null;
         if (command.Text("exec") is { } exec) return exec;
         if (command.Text("script") is { } script)
         {
             script = script.ReplaceLineEndings("\n").TrimStart();
-            if (command["scriptInterpreter"] is { } interpreter && (interpreter as SourceText)?.Text is not "")
+            if (command["scriptInterpreter"] is { } interpreter && (interpreter as RawScalar)?.Text is not "")
             {
-                var program = interpreter is SourceMap map ? map.Text("value") : (interpreter as SourceText)?.Text;
+                var program = interpreter is RawMap map ? map.Text("value") : (interpreter as RawScalar)?.Text;
                 if (Interpreter().Match(program?.Trim() ?? "") is not { Success: true } match)
                 {
                     problem = new($"the interpreter {program}", "include the interpreter in the command, such as [python3, -c, ...]");
@@ -144,7 +145,7 @@ internal static partial class RundeckSteps
 
         problem = command switch
         {
-            _ when command["jobref"] is SourceMap job => new(
+            _ when command["jobref"] is RawMap job => new(
                 $"it runs the job {job.Text("uuid")}",
                 "import that job too, and set 'use' to its runbook ID"
             ),
@@ -166,7 +167,7 @@ internal static partial class RundeckSteps
     }
 
     /// <summary>An error handler runs in the same shell, behind the command that failed.</summary>
-    private static string WithHandler(string script, SourceMap handler, RunbookDraft draft)
+    private static string WithHandler(string script, RawMap handler, RunbookDraft draft)
     {
         var isScript = handler.Text("exec") is null && handler.Text("script") is null;
         var second = handler.Text("exec") ?? handler.Text("script") ?? "";

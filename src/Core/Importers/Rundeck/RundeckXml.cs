@@ -1,5 +1,6 @@
 using System.Xml;
 using System.Xml.Linq;
+using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Rundeck;
 
@@ -10,7 +11,7 @@ internal static class RundeckXml
 
     /// <summary>The jobs.</summary>
     /// <exception cref="ImportException">It is no XML, has a DTD, or is no list of jobs.</exception>
-    internal static SourceList Read(string text)
+    internal static RawList Read(string text)
     {
         var root = Load(text);
         if (root.Name.LocalName is not ("joblist" or "job"))
@@ -20,7 +21,7 @@ internal static class RundeckXml
                 $"the XML root element is <{root.Name.LocalName}>; expected a Rundeck <joblist>"
             );
         IEnumerable<XElement> jobs = root.Name.LocalName == "job" ? [root] : root.Elements().Where(e => e.Name.LocalName == "job");
-        return new SourceList(LineOf(root), [.. jobs.Select(Job)]);
+        return new RawList(LineOf(root), [.. jobs.Select(Job)]);
     }
 
     private static XElement Load(string text)
@@ -38,10 +39,10 @@ internal static class RundeckXml
         }
     }
 
-    private static SourceMap Job(XElement job)
+    private static RawMap Job(XElement job)
     {
-        var fields = new List<SourceField>();
-        var filters = new List<SourceField>();
+        var fields = new List<RawField>();
+        var filters = new List<RawField>();
         foreach (var part in job.Elements())
         {
             switch (part.Name.LocalName)
@@ -53,14 +54,14 @@ internal static class RundeckXml
                     );
                     break;
                 case "sequence":
-                    var commands = new SourceList(LineOf(part), [.. part.Elements().Select(Command)]);
-                    fields.Add(Field(part, "sequence", new SourceMap(LineOf(part), [.. Attributes(part), Field(part, "commands", commands)])));
+                    var commands = new RawList(LineOf(part), [.. part.Elements().Select(Command)]);
+                    fields.Add(Field(part, "sequence", new RawMap(LineOf(part), [.. Attributes(part), Field(part, "commands", commands)])));
                     break;
                 case "dispatch":
                     filters.Add(Field(part, "dispatch", Any(part, 1)));
                     break;
                 case "nodefilters":
-                    filters.AddRange(Any(part, 1) is SourceMap map ? map.Fields : []);
+                    filters.AddRange(Any(part, 1) is RawMap map ? map.Fields : []);
                     break;
                 default:
                     fields.Add(Field(part, part.Name.LocalName, Any(part, 1)));
@@ -68,13 +69,13 @@ internal static class RundeckXml
             }
         }
 
-        if (filters.Count > 0) fields.Add(new SourceField(filters[0].Line, "nodefilters", new SourceMap(filters[0].Line, filters)));
-        return new SourceMap(LineOf(job), fields);
+        if (filters.Count > 0) fields.Add(new RawField(filters[0].Line, "nodefilters", new RawMap(filters[0].Line, filters)));
+        return new RawMap(LineOf(job), fields);
     }
 
-    private static SourceList Options(XElement options) => new(LineOf(options), [.. options.Elements().Select(Option)]);
+    private static RawList Options(XElement options) => new(LineOf(options), [.. options.Elements().Select(Option)]);
 
-    private static SourceNode Option(XElement option)
+    private static RawNode Option(XElement option)
     {
         var line = LineOf(option);
         var delimiter = option.Attribute("valuesListDelimiter")?.Value is { Length: > 0 } given ? given : ",";
@@ -84,22 +85,22 @@ internal static class RundeckXml
                 f switch
                 {
                     { Name: "enforcedvalues" } => f with { Name = "enforced" },
-                    { Name: "values", Value: SourceText text } => f with
+                    { Name: "values", Value: RawScalar text } => f with
                     {
-                        Value = new SourceList(
+                        Value = new RawList(
                             line,
-                            [.. text.Text.Split(delimiter, StringSplitOptions.RemoveEmptyEntries).Select(v => new SourceText(line, v))]
+                            [.. text.Text.Split(delimiter, StringSplitOptions.RemoveEmptyEntries).Select(v => new RawScalar(line, v))]
                         ),
                     },
                     _ => f,
                 }
             );
-        return new SourceMap(line, [.. fields]);
+        return new RawMap(line, [.. fields]);
     }
 
-    private static SourceNode Command(XElement command)
+    private static RawNode Command(XElement command)
     {
-        var fields = new List<SourceField>(Attributes(command));
+        var fields = new List<RawField>(Attributes(command));
         foreach (var part in command.Elements())
         {
             var name = part.Name.LocalName;
@@ -108,26 +109,26 @@ internal static class RundeckXml
             else fields.Add(Field(part, name switch { "scriptargs" => "args", "scriptinterpreter" => "scriptInterpreter", _ => name }, Any(part, 3)));
         }
 
-        return new SourceMap(LineOf(command), fields);
+        return new RawMap(LineOf(command), fields);
     }
 
     /// <summary>An element that needs no care of its own.</summary>
-    private static SourceNode Any(XElement element, int depth)
+    private static RawNode Any(XElement element, int depth)
     {
         if (depth > MaxDepth) throw new ImportException(ImportException.TooLarge, LineOf(element), $"nested deeper than {MaxDepth} levels");
-        if (!element.HasElements && !element.HasAttributes) return new SourceText(LineOf(element), element.Value);
+        if (!element.HasElements && !element.HasAttributes) return new RawScalar(LineOf(element), element.Value);
         var fields = Attributes(element).Concat(element.Elements().Select(e => Field(e, e.Name.LocalName, Any(e, depth + 1)))).ToList();
-        if (!element.HasElements && element.Value.Length > 0) fields.Add(Field(element, "value", new SourceText(LineOf(element), element.Value)));
-        return new SourceMap(LineOf(element), fields);
+        if (!element.HasElements && element.Value.Length > 0) fields.Add(Field(element, "value", new RawScalar(LineOf(element), element.Value)));
+        return new RawMap(LineOf(element), fields);
     }
 
-    private static IEnumerable<SourceField> Attributes(XElement element) =>
+    private static IEnumerable<RawField> Attributes(XElement element) =>
         element
             .Attributes()
             .Where(a => !a.IsNamespaceDeclaration)
-            .Select(a => Field(element, a.Name.LocalName, new SourceText(LineOf(element), a.Value)));
+            .Select(a => Field(element, a.Name.LocalName, new RawScalar(LineOf(element), a.Value)));
 
-    private static SourceField Field(XElement element, string name, SourceNode value) => new(LineOf(element), name, value);
+    private static RawField Field(XElement element, string name, RawNode value) => new(LineOf(element), name, value);
 
     private static int LineOf(XElement element) => ((IXmlLineInfo)element).LineNumber;
 }

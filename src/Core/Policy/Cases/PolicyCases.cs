@@ -52,7 +52,7 @@ public static class PolicyCases
         var list = new ProblemList();
         if (Encoding.UTF8.GetByteCount(text) > TreeLimits.Bytes)
             list.Add(Mark.Start, "", $"The file is larger than {TreeLimits.Bytes} bytes.");
-        var root = list.Any ? null : YamlTree.Read(text, list);
+        var root = list.Any ? null : RunbookDialect.ReadYaml(text, list);
         if (root is not null)
             new ShapeChecker(list).Check(root, Table, "");
         if (!list.Any && new RawReader((RawMap)root!).Texts("columns") is { IsEmpty: false } columns

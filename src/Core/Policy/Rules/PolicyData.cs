@@ -195,7 +195,7 @@ public sealed class PolicyData
     public static PolicyData? LoadInForce(string text, out IReadOnlyList<RunbookProblem> problems, string? source = null)
     {
         var list = new ProblemList();
-        var root = Encoding.UTF8.GetByteCount(text) > TreeLimits.Bytes ? TooLarge(list) : YamlTree.Read(text, list);
+        var root = Encoding.UTF8.GetByteCount(text) > TreeLimits.Bytes ? TooLarge(list) : RunbookDialect.ReadYaml(text, list);
         if (root is not null)
             new ShapeChecker(list).Check(root, PolicyShapes.Data, "");
         var data = !list.Any && root is RawMap map ? PolicyDataBinder.Bind(map, list, text, Digest(text), source ?? ShippedFile) : null;

@@ -209,11 +209,11 @@ public static partial class RunbookLoader
         var start = text.StartsWith('\uFEFF') ? text[1..] : text;
         return format switch
         {
-            RunbookFormat.Json => JsonTree.Read(start, problems),
+            RunbookFormat.Json => RunbookDialect.ReadJson(start, problems),
             RunbookFormat.Markdown => PageTree.Read(start, problems),
             // Editors send all that they have as YAML.
             _ when PageTree.IsOne(start) => PageTree.Read(start, problems),
-            _ => YamlTree.Read(start, problems),
+            _ => RunbookDialect.ReadYaml(start, problems),
         };
     }
 

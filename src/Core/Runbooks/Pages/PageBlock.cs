@@ -88,7 +88,7 @@ internal sealed partial record PageBlock(Mark Mark, string Script, IReadOnlyList
     private static void Take(string yaml, Mark place, List<RawField> fields, ProblemList problems)
     {
         var own = new ProblemList();
-        if (YamlTree.Read(yaml, own) is RawMap map)
+        if (RunbookDialect.ReadYaml(yaml, own) is RawMap map)
             fields.AddRange(((RawMap)Raw.Moved(map, place)).Fields);
         else
             problems.Add(place, "steps", own.Any ? own.ToList()[0].Message : "Expected `name: value`.");

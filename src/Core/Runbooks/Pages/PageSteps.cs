@@ -172,7 +172,7 @@ internal sealed partial class PageSteps(string text, RawMap runbook, ProblemList
 
     /// <summary>One more field of the last step.</summary>
     private void Add(RawMap step, string name, RawNode value) =>
-        Steps[^1] = step with { Fields = [.. step.Fields, new RawField(value.Mark, name, value)], Weight = step.Weight + value.Weight };
+        Steps[^1] = step with { Fields = [.. step.Fields, new RawField(value.Mark, name, value)] };
 
     /// <summary>No step can run it, so a person does.</summary>
     private void ByHand(PageBlock block, string name, string why)

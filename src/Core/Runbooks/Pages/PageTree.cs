@@ -32,8 +32,10 @@ internal static class PageTree
     public static bool IsRunbook(string text)
     {
         text = text.TrimStart('\uFEFF').ReplaceLineEndings("\n");
-        return IsOne(text) && YamlTree.Read(text[Fence.Length..text.IndexOf("\n" + Fence + "\n", StringComparison.Ordinal)], new ProblemList()) is RawMap site
-            && site["runbook"] is not null;
+        if (!IsOne(text))
+            return false;
+        var frontMatter = text[Fence.Length..text.IndexOf("\n" + Fence + "\n", StringComparison.Ordinal)];
+        return RunbookDialect.ReadYaml(frontMatter, new ProblemList()) is RawMap site && site["runbook"] is not null;
     }
 
     /// <summary>The parts of a page, whatever its front matter says, with the text that they are cut from; null when they are too many.</summary>
@@ -67,7 +69,7 @@ internal static class PageTree
             return NoRunbook(problems);
         // Both parts keep their lines.
         var front = "\n" + text[(Fence.Length + 1)..(end + 1)];
-        if (YamlTree.Read(front, problems) is not RawMap site)
+        if (RunbookDialect.ReadYaml(front, problems) is not RawMap site)
             return problems.Any ? null : NoRunbook(problems);
         if (site["runbook"] is not RawMap own)
             return NoRunbook(problems);
@@ -118,7 +120,7 @@ internal static class PageTree
         Add("title", page.Title);
         Add("description", page.Introduction ?? site["description"] as RawScalar);
         Add("steps", Raw.List(own.Mark, page.Steps));
-        return new RawMap(own.Mark, fields, 1 + fields.Sum(f => f.Value.Weight));
+        return new RawMap(own.Mark, fields);
     }
 
     private static RawNode? NoRunbook(ProblemList problems)

@@ -9,16 +9,12 @@ internal static class Raw
 
     public static RawScalar Yes(Mark mark) => new(mark, ScalarKind.Boolean, "true");
 
-    public static RawList List(Mark mark, IEnumerable<RawNode> items)
-    {
-        var all = items.ToList();
-        return new RawList(mark, all, 1 + all.Sum(i => i.Weight));
-    }
+    public static RawList List(Mark mark, IEnumerable<RawNode> items) => new(mark, [.. items]);
 
     public static RawMap Map(Mark mark, params IEnumerable<(string Name, RawNode? Value)> fields)
     {
         var all = fields.Where(f => f.Value is not null).Select(f => new RawField(f.Value!.Mark, f.Name, f.Value)).ToList();
-        return new RawMap(mark, all, 1 + all.Sum(f => f.Value.Weight));
+        return new RawMap(mark, all);
     }
 
     /// <summary>A node of a text of its own, at its place in the page.</summary>

@@ -1,82 +1,84 @@
 namespace Cavra.Actors.Runbooks.Reading;
 
-/// <summary>Reads strict JSON (RFC 8259) into raw nodes, with line and column of every value.</summary>
+/// <summary>The limits and rules of a JSON dialect.</summary>
+/// <param name="Syntax">The depth limit, and whether comments and trailing commas are allowed.</param>
+internal sealed record JsonTreeOptions(JsonReaderOptions Syntax)
+{
+    public int MaxNodes { get; init; } = int.MaxValue;
+
+    /// <summary>Whether nodes have line 0 instead of their position.</summary>
+    public bool OmitPositions { get; init; }
+
+    /// <summary>Receives each field that repeats a key, and the reader drops that field. If null, the reader keeps all fields.</summary>
+    public Action<RawField>? OnDuplicateKey { get; init; }
+}
+
+/// <summary>Reads a JSON document into raw nodes.</summary>
 internal ref struct JsonTree
 {
-    private readonly ProblemList _problems;
-    private readonly LineIndex _lines;
+    private readonly JsonTreeOptions _options;
+    private readonly LineIndex? _lines;
     private Utf8JsonReader _reader;
     private int _nodes;
 
-    private JsonTree(byte[] bytes, ProblemList problems)
+    private JsonTree(byte[] bytes, JsonTreeOptions options)
     {
-        _problems = problems;
-        _lines = new LineIndex(bytes);
-        _reader = new Utf8JsonReader(
-            bytes,
-            new JsonReaderOptions { MaxDepth = TreeLimits.Depth + 1, CommentHandling = JsonCommentHandling.Disallow }
-        );
-        _nodes = 0;
+        _options = options;
+        _lines = options.OmitPositions ? null : new LineIndex(bytes);
+        _reader = new Utf8JsonReader(bytes, options.Syntax);
     }
 
-    /// <summary>The root, or null with at least one problem recorded.</summary>
-    public static RawNode? Read(string text, ProblemList problems)
+    private readonly Mark Position => _lines?.At(_reader.TokenStartIndex) ?? default;
+
+    /// <summary>Returns the root node.</summary>
+    /// <exception cref="TreeException">The document is invalid or exceeds a limit.</exception>
+    public static RawNode Read(string text, JsonTreeOptions options)
     {
+        var tree = new JsonTree(Encoding.UTF8.GetBytes(text), options);
         try
         {
-            var tree = new JsonTree(Encoding.UTF8.GetBytes(text), problems);
             tree._reader.Read();
             var root = tree.ReadValue();
+            // Throws if there is content after the root value.
             tree._reader.Read();
             return root;
         }
-        catch (TreeException refusal)
-        {
-            problems.Add(refusal.Mark, "", refusal.Message);
-        }
         catch (JsonException error)
         {
-            problems.Add(
-                new Mark((int)(error.LineNumber ?? 0) + 1, (int)(error.BytePositionInLine ?? 0) + 1),
-                "",
-                "Not valid JSON: " + WithoutPosition(error.Message)
-            );
+            var mark = new Mark((int)(error.LineNumber ?? 0) + 1, (int)(error.BytePositionInLine ?? 0) + 1);
+            throw new TreeException(TreeError.Syntax, mark, WithoutPosition(error.Message), error);
         }
-        catch (InvalidOperationException)
+        catch (InvalidOperationException error)
         {
-            problems.Add(Mark.Start, "", "Not valid JSON: a string contains an unpaired surrogate.");
+            throw new TreeException(TreeError.UnpairedSurrogate, tree.Position, cause: error);
         }
-
-        return null;
     }
 
     private RawNode ReadValue()
     {
-        var mark = _lines.At(_reader.TokenStartIndex);
-        if (++_nodes > TreeLimits.Nodes)
-            throw new TreeException(mark, $"The document has more than {TreeLimits.Nodes} values.");
+        var mark = Position;
+        if (++_nodes > _options.MaxNodes)
+            throw new TreeException(TreeError.TooManyNodes, mark);
         return _reader.TokenType switch
         {
             JsonTokenType.StartObject => ReadMap(mark),
             JsonTokenType.StartArray => ReadList(mark),
             JsonTokenType.String => new RawScalar(mark, ScalarKind.Text, _reader.GetString()!),
-            JsonTokenType.Number => new RawScalar(
-                mark,
-                _reader.TryGetInt64(out _) ? ScalarKind.Integer : ScalarKind.Number,
-                Encoding.ASCII.GetString(_reader.ValueSpan)
-            ),
-            JsonTokenType.True => new RawScalar(mark, ScalarKind.Boolean, "true"),
-            JsonTokenType.False => new RawScalar(mark, ScalarKind.Boolean, "false"),
-            _ => new RawScalar(mark, ScalarKind.Null, ""),
+            JsonTokenType.Number => ReadLiteral(mark, _reader.TryGetInt64(out _) ? ScalarKind.Integer : ScalarKind.Number),
+            JsonTokenType.True or JsonTokenType.False => ReadLiteral(mark, ScalarKind.Boolean),
+            _ => new RawScalar(mark, ScalarKind.Null, "") { IsPlain = true },
         };
     }
+
+    private readonly RawScalar ReadLiteral(Mark mark, ScalarKind kind) =>
+        new(mark, kind, Encoding.ASCII.GetString(_reader.ValueSpan)) { IsPlain = true };
 
     private RawList ReadList(Mark mark)
     {
         var items = new List<RawNode>();
         while (_reader.Read() && _reader.TokenType != JsonTokenType.EndArray)
             items.Add(ReadValue());
-        return new RawList(mark, items, 1 + items.Sum(i => i.Weight));
+        return new RawList(mark, items);
     }
 
     private RawMap ReadMap(Mark mark)
@@ -85,17 +87,17 @@ internal ref struct JsonTree
         var seen = new HashSet<string>(StringComparer.Ordinal);
         while (_reader.Read() && _reader.TokenType != JsonTokenType.EndObject)
         {
-            var at = _lines.At(_reader.TokenStartIndex);
+            var at = Position;
             var name = _reader.GetString()!;
             _reader.Read();
-            var value = ReadValue();
-            if (!seen.Add(name))
-                _problems.Add(at, name, $"Duplicate field {name}.");
+            var field = new RawField(at, name, ReadValue());
+            if (_options.OnDuplicateKey is not null && !seen.Add(name))
+                _options.OnDuplicateKey(field);
             else
-                fields.Add(new RawField(at, name, value));
+                fields.Add(field);
         }
 
-        return new RawMap(mark, fields, 1 + fields.Sum(f => 1 + f.Value.Weight));
+        return new RawMap(mark, fields);
     }
 
     private static string WithoutPosition(string message)

@@ -22,6 +22,8 @@ internal sealed class ProblemList
             _dropped++;
     }
 
+    public void AddDuplicate(RawField field) => Add(field.Mark, field.Name, $"Duplicate field {field.Name}.");
+
     public IReadOnlyList<RunbookProblem> ToList()
     {
         var ordered = _problems.OrderBy(p => p.Line).ThenBy(p => p.Column).ToList();

@@ -3,101 +3,106 @@ using YamlDotNet.Core.Events;
 
 namespace Cavra.Actors.Runbooks.Reading;
 
-/// <summary>
-/// Reads YAML into raw nodes, with the core schema's plain scalars and nothing else: no tags, no merge keys, one document.
-/// Aliases are allowed and count as copies, so that a bomb meets the node limit before it costs memory.
-/// </summary>
+/// <summary>The limits and rules of a YAML dialect.</summary>
+/// <param name="MaxNodes">The maximum number of nodes. Each alias counts as a copy of its target, which stops alias bombs.</param>
+/// <param name="ResolveScalar">Assigns a type to a scalar, which the reader passes in as text.</param>
+internal sealed record YamlTreeOptions(int MaxDepth, int MaxNodes, Func<RawScalar, RawNode> ResolveScalar)
+{
+    public bool AllowTags { get; init; }
+
+    /// <summary>
+    /// If set, the reader also looks for common authoring mistakes. It adds them and any duplicate keys to this list, and continues.
+    /// Otherwise, a duplicate key is an error.
+    /// </summary>
+    public ProblemList? Problems { get; init; }
+}
+
+/// <summary>Reads one YAML document into raw nodes. Aliases are resolved. A merge key (<c>&lt;&lt;</c>) is an ordinary key.</summary>
 internal sealed class YamlTree
 {
-    private readonly Dictionary<string, RawNode> _anchors = new(StringComparer.Ordinal);
-    private readonly ProblemList _problems;
+    private readonly Dictionary<string, (RawNode Node, int Count)> _anchors = new(StringComparer.Ordinal);
+    private readonly YamlTreeOptions _options;
     private readonly Scanner _scanner;
     private readonly Parser _parser;
     private int _nodes;
 
-    private YamlTree(string text, ProblemList problems)
+    private YamlTree(string text, YamlTreeOptions options)
     {
-        _problems = problems;
+        _options = options;
         _scanner = new Scanner(new StringReader(text), skipComments: true);
         _parser = new Parser(_scanner);
     }
 
-    /// <summary>The root, or null with at least one problem recorded.</summary>
-    public static RawNode? Read(string text, ProblemList problems)
+    /// <summary>Returns the root node, or null if the text contains no document.</summary>
+    /// <exception cref="TreeException">The document is invalid or exceeds a limit.</exception>
+    public static RawNode? Read(string text, YamlTreeOptions options)
     {
-        var tree = new YamlTree(text, problems);
+        var tree = new YamlTree(text, options);
         try
         {
             return tree.ReadDocument();
-        }
-        catch (TreeException refusal)
-        {
-            problems.Add(refusal.Mark, "", refusal.Message);
         }
         catch (Exception error)
             when (error is YamlException or ArgumentException or InvalidOperationException or OverflowException or FormatException)
         {
             // The YAML scanner lets a few malformed escapes and open brackets out as plain exceptions.
             var (mark, message) = YamlProblem.Of(text, error, At(tree._scanner.CurrentPosition));
-            problems.Add(mark, "", message);
+            throw new TreeException(TreeError.Syntax, mark, message, error);
         }
-
-        return null;
     }
 
     private RawNode? ReadDocument()
     {
         _parser.Consume<StreamStart>();
         if (_parser.TryConsume<StreamEnd>(out _))
-        {
-            _problems.Add(Mark.Start, "", "The document is empty.");
             return null;
-        }
-
         _parser.Consume<DocumentStart>();
         var root = ReadNode(0);
         _parser.Consume<DocumentEnd>();
         if (_parser.Accept<DocumentStart>(out var second))
-            throw new TreeException(At(second.Start), "Only one document is allowed in a file.");
+            throw new TreeException(TreeError.MultipleDocuments, At(second.Start));
         return root;
     }
 
     private RawNode ReadNode(int depth)
     {
         var mark = At(_parser.Current!.Start);
-        if (depth > TreeLimits.Depth)
-            throw new TreeException(mark, $"The document is nested deeper than {TreeLimits.Depth} levels.");
+        if (depth > _options.MaxDepth)
+            throw new TreeException(TreeError.TooDeep, mark);
         if (_parser.TryConsume<AnchorAlias>(out var alias))
             return Resolve(alias, mark);
-        if (_parser.Current is NodeEvent { Tag.IsEmpty: false } tagged && !IsNonSpecific(tagged.Tag))
-            throw new TreeException(mark, $"Tags are not allowed: {tagged.Tag.Value}");
+        if (_parser.Current is not NodeEvent node)
+            throw new TreeException(TreeError.UnexpectedContent, mark);
+        var tag = node.Tag.IsEmpty || node.Tag.IsNonSpecific ? "" : node.Tag.Value;
+        if (tag.Length > 0 && !_options.AllowTags)
+            throw new TreeException(TreeError.TagNotAllowed, mark, tag);
+
+        var nodesBefore = _nodes;
         Count(1, mark);
-        var anchor = _parser.Current is NodeEvent node ? node.Anchor : AnchorName.Empty;
-        RawNode result = _parser.Current switch
+        var result = node switch
         {
-            Scalar => ReadScalar(mark),
+            Scalar => ReadScalar(mark, tag),
             SequenceStart => ReadList(mark, depth),
-            MappingStart => ReadMap(mark, depth),
-            _ => throw new TreeException(mark, "Unexpected content."),
+            _ => ReadMap(mark, depth),
         };
-        if (!anchor.IsEmpty)
-            _anchors[anchor.Value] = result;
+        if (!node.Anchor.IsEmpty)
+            _anchors[node.Anchor.Value] = (result, _nodes - nodesBefore);
         return result;
     }
 
     private RawNode Resolve(AnchorAlias alias, Mark mark)
     {
         if (!_anchors.TryGetValue(alias.Value.Value, out var target))
-            throw new TreeException(mark, $"The alias *{alias.Value.Value} does not refer to an earlier anchor.");
-        Count(target.Weight, mark);
-        return target;
+            throw new TreeException(TreeError.UndefinedAlias, mark, alias.Value.Value);
+        Count(target.Count, mark);
+        return target.Node;
     }
 
     private void Count(int nodes, Mark mark)
     {
         _nodes += nodes;
-        if (_nodes > TreeLimits.Nodes)
-            throw new TreeException(mark, $"The document has more than {TreeLimits.Nodes} values after aliases are expanded.");
+        if (_nodes > _options.MaxNodes)
+            throw new TreeException(TreeError.TooManyNodes, mark);
     }
 
     private RawList ReadList(Mark mark, int depth)
@@ -107,17 +112,17 @@ internal sealed class YamlTree
         while (!_parser.TryConsume<SequenceEnd>(out _))
         {
             if (_parser.Current is Scalar { Style: ScalarStyle.Plain } word && YamlProblem.OfWord(word.Value) is { } problem)
-                _problems.Add(At(word.Start), "", problem);
+                _options.Problems?.Add(At(word.Start), "", problem);
             items.Add(ReadNode(depth + 1));
         }
 
-        return new RawList(mark, items, 1 + items.Sum(i => i.Weight));
+        return new RawList(mark, items);
     }
 
     private RawMap ReadMap(Mark mark, int depth)
     {
         // A pair inside a list, [a: b], has no place of its own; its key has.
-        var isPair = _parser.Consume<MappingStart>() is { Start.Index: 0 } && _nodes > 1;
+        var isPair = _parser.Consume<MappingStart>() is { Start.Index: 0 } && _nodes > 1 && _options.Problems is not null;
         mark = isPair ? At(_parser.Current!.Start) : mark;
         var fields = new List<RawField>();
         var seen = new HashSet<string>(StringComparer.Ordinal);
@@ -125,38 +130,30 @@ internal sealed class YamlTree
         {
             var at = At(_parser.Current!.Start);
             if (ReadNode(depth + 1) is not RawScalar key)
-                throw new TreeException(at, "A key must be plain text.");
-            var value = ReadNode(depth + 1);
-            if (!seen.Add(key.Text))
-                _problems.Add(at, key.Text, $"Duplicate field {key.Text}.");
+                throw new TreeException(TreeError.NonScalarKey, at);
+            var isDuplicate = !seen.Add(key.Text);
+            if (isDuplicate && _options.Problems is null)
+                throw new TreeException(TreeError.DuplicateKey, at, key.Text);
+            var field = new RawField(at, key.Text, ReadNode(depth + 1));
+            if (isDuplicate)
+                _options.Problems?.AddDuplicate(field);
             else
-                fields.Add(new RawField(at, key.Text, value));
+                fields.Add(field);
         }
 
-        return new RawMap(mark, fields, 1 + fields.Sum(f => 1 + f.Value.Weight)) { IsPair = isPair };
+        return new RawMap(mark, fields) { IsPair = isPair };
     }
 
-    private RawScalar ReadScalar(Mark mark)
+    private RawNode ReadScalar(Mark mark, string tag)
     {
         var scalar = _parser.Consume<Scalar>();
-        var kind = scalar.Style == ScalarStyle.Plain && scalar.Tag.IsEmpty ? PlainKind(scalar.Value) : ScalarKind.Text;
-        return new RawScalar(mark, kind, scalar.Value);
+        return _options.ResolveScalar(new RawScalar(mark, ScalarKind.Text, scalar.Value)
+        {
+            Tag = tag,
+            IsPlain = scalar.Style == ScalarStyle.Plain,
+            HasNonSpecificTag = !scalar.Tag.IsEmpty && scalar.Tag.IsNonSpecific,
+        });
     }
-
-    private static ScalarKind PlainKind(string text) => text switch
-    {
-        "" or "~" or "null" or "Null" or "NULL" => ScalarKind.Null,
-        "true" or "True" or "TRUE" or "false" or "False" or "FALSE" => ScalarKind.Boolean,
-        _ when long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _) => ScalarKind.Integer,
-        _ when IsNumber(text) => ScalarKind.Number,
-        _ => ScalarKind.Text,
-    };
-
-    private static bool IsNumber(string text) =>
-        text[0] is '-' or '+' or '.' or (>= '0' and <= '9')
-        && double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var value) && double.IsFinite(value);
-
-    private static bool IsNonSpecific(TagName tag) => tag.IsNonSpecific;
 
     private static Mark At(YamlDotNet.Core.Mark mark) => YamlProblem.At(mark);
 }

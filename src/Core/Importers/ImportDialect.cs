@@ -1,0 +1,68 @@
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Reading;
+using YamlDotNet.Core;
+
+namespace Cavra.Actors.Importers;
+
+/// <summary>The syntax of files from Ansible, AWX and Rundeck: YAML with tags, which mark secrets, or JSON.</summary>
+internal static class ImportDialect
+{
+    private const int MaxDepth = 50;
+    private const int MaxYamlNodes = 200_000;
+
+    private static readonly YamlTreeOptions YamlOptions = new(MaxDepth, MaxYamlNodes, ResolveScalar) { AllowTags = true };
+
+    // JSON has no aliases, so the file size limits the number of nodes. An AWX export can have hundreds of thousands.
+    private static readonly JsonTreeOptions JsonOptions = new(new JsonReaderOptions { MaxDepth = MaxDepth });
+
+    /// <summary>Whether the text starts like a JSON object. YAML files rarely start with a brace and a quoted key.</summary>
+    internal static bool IsJson(string text) =>
+        text.AsSpan().TrimStart() is ['{', .. var rest] && rest.TrimStart() is ['"' or '}', ..];
+
+    /// <summary>Returns the root node, or null if the text contains no document.</summary>
+    /// <exception cref="ImportException">The document is invalid or exceeds a limit.</exception>
+    internal static RawNode? Read(string text)
+    {
+        var isJson = IsJson(text);
+        try
+        {
+            return isJson ? JsonTree.Read(text, JsonOptions) : YamlTree.Read(text, YamlOptions);
+        }
+        catch (TreeException error) when (isJson)
+        {
+            // Report only the line. The parser's message quotes the file, which can contain secrets.
+            throw new ImportException(ImportException.Malformed, error.Mark.Line, "the JSON is invalid, truncated or nested too deeply");
+        }
+        catch (TreeException error)
+        {
+            throw error.InnerException is null ? ConvertStructureError(error) : ConvertSyntaxError(text, error.InnerException);
+        }
+    }
+
+    private static ImportException ConvertStructureError(TreeException error)
+    {
+        var code = error.Error is TreeError.TooDeep or TreeError.TooManyNodes ? ImportException.TooLarge : ImportException.Malformed;
+        return new ImportException(code, error.Mark.Line, error.Error switch
+        {
+            TreeError.MultipleDocuments => "only one YAML document is allowed; move the second document to its own file",
+            TreeError.TooDeep => $"nested deeper than {MaxDepth} levels",
+            TreeError.TooManyNodes => $"more than {MaxYamlNodes} values after aliases are expanded",
+            TreeError.NonScalarKey => "a key must be plain text",
+            TreeError.DuplicateKey => $"duplicate field {error.Detail}",
+            TreeError.UndefinedAlias => $"the alias *{error.Detail} refers to an undefined anchor",
+            _ => "invalid YAML: Unexpected content.",
+        });
+    }
+
+    private static ImportException ConvertSyntaxError(string text, Exception cause)
+    {
+        // The runbook loader explains how to fix the error.
+        if (Encoding.UTF8.GetByteCount(text) <= RunbookLoader.MaxBytes && RunbookLoader.OwnProblems(text) is [{ Path: "" } problem])
+            return new ImportException(ImportException.Malformed, problem.Line, $"invalid YAML: {problem.Message}");
+        var line = cause is YamlException yamlError ? (int)yamlError.Start.Line : 0;
+        return new ImportException(ImportException.Malformed, line, $"invalid YAML: {cause.Message}");
+    }
+
+    private static RawScalar ResolveScalar(RawScalar scalar) =>
+        scalar is { IsPlain: true, Text: "" or "~" or "null" } ? scalar with { Scalar = ScalarKind.Null, Text = "" } : scalar;
+}
