@@ -7,6 +7,7 @@ using Cavra.Actors.Evidence.Signing;
 using Cavra.Actors.Identity;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Proposals;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Sessions;
@@ -26,7 +27,7 @@ public sealed class EvidenceReportBuilder(
     IEvidenceSigner signer,
     AccountLimits accounts,
     IBreakGlassReader breakGlasses,
-    IPolicyProposals policies)
+    IProposalStore<PolicyProposal> policies)
 {
     /// <summary>The maximum number of runs in one archive.</summary>
     public const int MaxRuns = 10_000;
@@ -147,7 +148,7 @@ public sealed class EvidenceReportBuilder(
         var items = ImmutableArray.CreateBuilder<PolicyProposal>();
         for (string? cursor = null; ;)
         {
-            var page = await policies.List(tenant, ProposalState.Accepted, PageSize, cursor, cancellationToken);
+            var page = await policies.ListAsync(tenant, ProposalState.Accepted, PageSize, cursor, cancellationToken);
             items.AddRange(page.Items.Where(p => p.DecidedAt < filter.Until));
             cursor = page.NextCursor;
             if (cursor is null) break;
@@ -156,7 +157,7 @@ public sealed class EvidenceReportBuilder(
         var texts = ImmutableArray.CreateBuilder<PolicyProposal>();
         foreach (var item in items.OrderByDescending(p => p.DecidedAt))
         {
-            texts.Add(await policies.Find(tenant, item.ProposalId, cancellationToken) ?? item);
+            texts.Add(await policies.FindAsync(tenant, item.ProposalId, cancellationToken) ?? item);
             if (item.DecidedAt < filter.Since) break;
         }
 

@@ -1,8 +1,11 @@
+using Cavra.Actors.Application.Proposals;
 using Cavra.Actors.Application.Registries;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Proposals;
+using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Runbooks;
 using Cavra.Actors.Wire;
@@ -11,14 +14,13 @@ namespace Cavra.Actors.Application.Policy;
 
 /// <summary>Applies the two-person rule to policy changes: one admin proposes, and another accepts.</summary>
 public sealed class PolicyProposalService(
-    IPolicyProposals proposals,
+    IProposalStore<PolicyProposal> store,
     PolicyProposer proposer,
     PolicyDataSource policy,
     IRegistryDirectory<AcceptedPolicy> accepted,
     IClusterFormat format,
-    TimeProvider time)
+    TimeProvider time) : ProposalService<PolicyProposal>(store, time)
 {
-    private static readonly Refusal AlreadyDecided = Refusal.Of(ApiError.ProposalDecided, "This proposal has already been accepted or declined.");
     private static readonly Refusal Outdated =
         Refusal.Of(ApiError.PolicyChanged, "The active policy has changed since this proposal was made. Propose the change again.");
 
@@ -29,29 +31,35 @@ public sealed class PolicyProposalService(
             "is identical to the active policy");
         if (CheckEditable() is { } refusal) return new(null, refusal);
         var proposal = await proposer.Propose(author.Actor, proposed, reason, author.TraceId, onlyNews: false, cancellationToken);
-        return proposal is null
-            ? Edit<PolicyProposal>.Refused(ApiError.TooManyProposals, $"{PolicyProposal.MaxOpen} proposals are already waiting for an admin.")
-            : new(proposal) { IsNew = true };
+        return proposal is null ? RefuseTooMany(PolicyProposal.MaxOpen) : new(proposal) { IsNew = true };
     }
 
-    /// <summary>Accepts or declines an open proposal.</summary>
-    public async Task<Edit<PolicyProposal>> DecideAsync(
-        Author author, PolicyProposal proposal, ProposalState state, string? notes, CancellationToken cancellationToken)
+    /// <inheritdoc/>
+    protected override Task<Edit<PolicyProposal>?> BeginAcceptanceAsync(
+        Author author, PolicyProposal proposal, string? notes, CancellationToken cancellationToken)
     {
-        var accepts = state == ProposalState.Accepted;
-        if (proposal.State != ProposalState.Open) return new(null, AlreadyDecided);
-        if (accepts && CheckAcceptance(author.Actor, proposal) is { } refusal) return new(null, refusal);
+        var refusal = CheckAcceptance(author.Actor, proposal);
+        return Task.FromResult(refusal is null ? null : new Edit<PolicyProposal>(null, refusal));
+    }
 
-        var now = time.GetUtcNow();
-        var decided = proposal with { State = state, DecidedBy = author.Actor.Subject, DecidedAt = now, Notes = notes };
-        var entry = author.CreateAuditEntry(
-            now, accepts ? "policy.accept" : "policy.decline", proposal.ProposalId, $"{proposal.Replaces[..12]} -> {proposal.Revision[..12]}");
-        var isStored = await proposals.Decide(decided, entry);
-        if (accepts) await accepted.Refresh(CancellationToken.None);
-        if (isStored) return new(decided);
+    /// <inheritdoc/>
+    protected override AuditEntry CreateDecisionEntry(Author author, PolicyProposal decided, DateTimeOffset now)
+    {
+        var action = decided.State == ProposalState.Accepted ? "policy.accept" : "policy.decline";
+        return author.CreateAuditEntry(now, action, decided.ProposalId, $"{decided.Replaces[..12]} -> {decided.Revision[..12]}");
+    }
 
-        var current = await proposals.Find(author.Actor.Tenant, proposal.ProposalId, cancellationToken);
-        return new(null, current is { State: ProposalState.Open } ? Outdated : AlreadyDecided);
+    /// <inheritdoc/>
+    protected override async Task<Edit<PolicyProposal>> SaveDecisionAsync(
+        PolicyProposal decided, AuditEntry entry, CancellationToken cancellationToken)
+    {
+        var outcome = await base.SaveDecisionAsync(decided, entry, cancellationToken);
+        if (decided.State == ProposalState.Accepted) await accepted.Refresh(CancellationToken.None);
+        if (outcome.Refusal is null) return outcome;
+
+        // If the proposal is still open, another proposal was accepted first.
+        var current = await Store.FindAsync(entry.Tenant, decided.ProposalId, cancellationToken);
+        return current is { State: ProposalState.Open } ? new(null, Outdated) : outcome;
     }
 
     private Refusal? CheckAcceptance(Actor actor, PolicyProposal proposal)

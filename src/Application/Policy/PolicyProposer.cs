@@ -2,13 +2,14 @@ using System.Security.Cryptography;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Proposals;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Runbooks;
 
 namespace Cavra.Actors.Application.Policy;
 
 /// <summary>Proposes changes of a tenant's policy; the one in force stays until an admin accepts another.</summary>
-public sealed class PolicyProposer(IPolicyProposals proposals, PolicyDataSource policy, TimeProvider time)
+public sealed class PolicyProposer(IProposalStore<PolicyProposal> proposals, PolicyDataSource policy, TimeProvider time)
 {
     /// <summary>Proposes it; null when as many wait as may.</summary>
     /// <param name="actor">Who does it; the person behind it may not accept it.</param>
@@ -22,7 +23,8 @@ public sealed class PolicyProposer(IPolicyProposals proposals, PolicyDataSource 
     {
         var current = policy.Of(actor.Tenant);
         // A repeat after a lost answer: the same text by the same person is the same proposal.
-        var known = await proposals.List(actor.Tenant, onlyNews ? null : ProposalState.Open, PolicyProposal.MaxOpen, null, cancellationToken);
+        var known = await proposals.ListAsync(
+            actor.Tenant, onlyNews ? null : ProposalState.Open, PolicyProposal.MaxOpen, null, cancellationToken);
         if (known.Items.FirstOrDefault(p => p.State != ProposalState.Accepted
             && (p.ProposedBy, p.Revision, p.Replaces) == (actor.Subject, proposed.Revision, current.Revision)) is { } same)
             return same;
@@ -42,6 +44,6 @@ public sealed class PolicyProposer(IPolicyProposals proposals, PolicyDataSource 
         var entry = new AuditEntry(
             now, actor.Subject, actor.Tenant, "policy.propose", proposal.ProposalId, "ok", actor.Ip, traceId,
             $"{proposal.Replaces[..12]} -> {proposal.Revision[..12]}");
-        return await proposals.Add(proposal, entry) ? proposal : null;
+        return await proposals.TryAddAsync(proposal, entry) ? proposal : null;
     }
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Proposals;
 using Cavra.Actors.Cli.Runs;
 using Cavra.Actors.Cli.Terminal;
 
@@ -22,7 +23,7 @@ internal static class PolicyProposals
             _ => "the default policy",
         });
         if (policy.Text("problem") is { Length: > 0 } problem) call.Printer.Remark(problem);
-        Print(call.Printer, policy.Text("data"));
+        call.Printer.WriteLines(policy.Text("data"));
         return ExitCodes.Ok;
     });
 
@@ -47,67 +48,27 @@ internal static class PolicyProposals
         });
     }
 
-    internal static Command Proposals(CliContext context) => new("proposal", "Review policy proposals")
+    internal static Command Proposals(CliContext context)
     {
-        List(context),
-        Difference(context),
-        Decide(context, "accept", "Accept a proposal and activate its policy on all servers"),
-        Decide(context, "decline", "Decline a proposal, or withdraw your own"),
-    };
-
-    private static Command List(CliContext context)
-    {
-        var all = new Option<bool>("--all", "-a") { Description = "Include accepted and declined proposals" };
-        return new Command("list", "List policy proposals") { all }.Acting(context, "admin", async call =>
+        var builder = new ProposalCommandBuilder(context, Root, readerRole: "admin");
+        var text = new Option<bool>("--text") { Description = "Show the full policy instead of a diff" };
+        return new("proposal", "Review policy proposals")
         {
-            var page = await call.Api.GetAsync($"{Root}?limit=200{(call.Value(all) ? "" : "&state=open")}", call.Stop);
-            return call.Printer.Page(
-                page,
-                "no pending policy proposals",
+            builder.CreateList(
+                "policy",
                 new Column("PROPOSAL", "proposal_id"),
                 new Column("STATE", "state"),
                 new Column("BY", "proposed_by"),
                 new Column("AT", proposal => proposal.Time("proposed_at")),
                 new Column("DECIDED BY", "decided_by"),
-                new Column("REASON", "reason"));
-        });
+                new Column("REASON", "reason")),
+            builder.CreateShow(
+                "Show the changes in a policy proposal",
+                "state",
+                (call, proposal) => call.Value(text) ? proposal.Text("data") : UnifiedDiff.Of(proposal.Text("former"), proposal.Text("data")),
+                text),
+            builder.CreateDecision("accept", "Accept a proposal and activate its policy on all servers", "state"),
+            builder.CreateDecision("decline", "Decline a proposal, or withdraw your own", "state"),
+        };
     }
-
-    private static Command Difference(CliContext context)
-    {
-        var id = Id();
-        var text = new Option<bool>("--text") { Description = "Show the full policy instead of a diff" };
-        return new Command("show", "Show the changes in a policy proposal") { id, text }.Acting(context, "admin", async call =>
-        {
-            var proposal = await call.Api.GetAsync(Path(call.Value(id)), call.Stop);
-            if (call.Printer.WroteJson(proposal)) return ExitCodes.Ok;
-            call.Printer.Remark($"{proposal.Text("state")}, proposed by {proposal.Text("proposed_by")}: {proposal.Text("reason")}");
-            Print(call.Printer, call.Value(text) ? proposal.Text("data") : UnifiedDiff.Of(proposal.Text("former"), proposal.Text("data")));
-            return ExitCodes.Ok;
-        });
-    }
-
-    private static Command Decide(CliContext context, string verb, string description)
-    {
-        var id = Id();
-        var notes = new Option<string?>("--notes", "-n") { Description = "Comment for the proposer", HelpName = "TEXT" };
-        return new Command(verb, description) { id, notes }.Acting(context, "admin", async call =>
-        {
-            var decided = await call.Api.PostAsync($"{Path(call.Value(id))}/{verb}", json =>
-            {
-                if (call.Value(notes) is { } text) json.WriteString("notes", text);
-            }, null, call.Stop);
-            return call.Printer.Answer(decided, $"{decided.Text("proposal_id")}: {decided.Text("state")}");
-        });
-    }
-
-    // As it is, so that it can be kept as a file.
-    private static void Print(Printer printer, string text)
-    {
-        foreach (var line in text.TrimEnd('\n').Split('\n')) printer.Line(line.TrimEnd('\r'));
-    }
-
-    private static Argument<string> Id() => new("PROPOSAL") { Description = "Proposal ID" };
-
-    private static string Path(string id) => $"{Root}/{Uri.EscapeDataString(id)}";
 }

@@ -67,7 +67,7 @@ internal static class RunbookCommands
             }
             call.Printer.Remark($"{runbook.Text("runbook_id")} version {runbook.Text("version")} {runbook.Text("digest")}");
             UsedRunbooks.PrintUses(call.Printer, runbook);
-            foreach (var line in runbook.Text("source").TrimEnd('\n').Split('\n')) call.Printer.Line(line.TrimEnd('\r'));
+            call.Printer.WriteLines(runbook.Text("source"));
             return ExitCodes.Ok;
         });
     }

@@ -74,6 +74,12 @@ internal sealed class Printer(CliContext context, bool json)
         return Json;
     }
 
+    /// <summary>Prints text without indentation, so that the output can be saved as a file.</summary>
+    internal void WriteLines(string text)
+    {
+        foreach (var line in text.TrimEnd('\n').Split('\n')) Line(line.TrimEnd('\r'));
+    }
+
     /// <summary>Several lines, made harmless and set in.</summary>
     internal void Block(string text)
     {

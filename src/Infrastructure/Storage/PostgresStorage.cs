@@ -12,6 +12,7 @@ using Cavra.Actors.Hooks;
 using Cavra.Actors.Hosts;
 using Cavra.Actors.Investigations;
 using Cavra.Actors.Policy;
+using Cavra.Actors.Proposals;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Retention;
@@ -35,6 +36,7 @@ using Cavra.Actors.Storage.LocalServer;
 using Cavra.Actors.Storage.Notifications;
 using Cavra.Actors.Storage.Operations;
 using Cavra.Actors.Storage.Policy;
+using Cavra.Actors.Storage.Proposals;
 using Cavra.Actors.Storage.Registries;
 using Cavra.Actors.Storage.Retention;
 using Cavra.Actors.Storage.Runbooks;
@@ -82,7 +84,7 @@ public sealed class PostgresStorage : IAsyncDisposable
         ApprovalReader = new ApprovalReader(Database);
         Workers = new WorkerStore(Database);
         Runbooks = new RunbookStore(Database);
-        RunbookProposals = new RunbookProposalStore(Database);
+        RunbookProposals = new ProposalStore<RunbookProposal>(Database, "runbook_proposals", RunbookProposal.MaxOpen);
         PolicyProposals = new PolicyProposalStore(Database);
         Comments = new RunCommentStore(Database);
         Investigations = new InvestigationStore(Database);
@@ -159,10 +161,10 @@ public sealed class PostgresStorage : IAsyncDisposable
     public IRunbookStore Runbooks { get; }
 
     /// <summary>Proposed runbooks.</summary>
-    public IRunbookProposals RunbookProposals { get; }
+    public IProposalStore<RunbookProposal> RunbookProposals { get; }
 
     /// <summary>Proposed changes of policy.</summary>
-    public IPolicyProposals PolicyProposals { get; }
+    public IProposalStore<PolicyProposal> PolicyProposals { get; }
 
     /// <summary>The policies that tenants accepted.</summary>
     public IRegistryReader<AcceptedPolicy> Policies => (PolicyProposalStore)PolicyProposals;

@@ -15,7 +15,8 @@ public sealed class AcceptedProposalTests(StorageFixture fixture) : IClassFixtur
     public async Task DeclinedMeanwhile_Add_StoresNothing()
     {
         var proposal = await Proposed("prop-declined");
-        (await fixture.Storage.RunbookProposals.Decide(proposal with { State = ProposalState.Declined }, Entry("decline"))).ShouldBeTrue();
+        var declined = proposal with { State = ProposalState.Declined };
+        (await fixture.Storage.RunbookProposals.TrySaveDecisionAsync(declined, Entry("decline"))).ShouldBeTrue();
 
         (await Add("prop-declined", version: 1)).ShouldBe(AppendOutcome.Conflict);
 
@@ -47,11 +48,11 @@ public sealed class AcceptedProposalTests(StorageFixture fixture) : IClassFixtur
             ProposedBy = "otto",
             ProposedAt = Noon,
         };
-        (await fixture.Storage.RunbookProposals.Add(proposal, Entry("propose"))).ShouldBeTrue();
+        (await fixture.Storage.RunbookProposals.TryAddAsync(proposal, Entry("propose"))).ShouldBeTrue();
         return proposal;
     }
 
-    private async Task<ProposalState> State(string id) => (await fixture.Storage.RunbookProposals.Find(Tenant, id, default))!.State;
+    private async Task<ProposalState> State(string id) => (await fixture.Storage.RunbookProposals.FindAsync(Tenant, id, default))!.State;
 
     private ValueTask<AppendOutcome> Add(string? proposal, int version, string? runbook = null) => fixture.Storage.Runbooks.Add(
         Tenant,

@@ -1,0 +1,51 @@
+using Cavra.Actors.Application.Registries;
+using Cavra.Actors.Proposals;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Application.Proposals;
+
+/// <summary>The review workflow that all kinds of proposals share.</summary>
+public abstract class ProposalService<T>(IProposalStore<T> store, TimeProvider time)
+    where T : Proposal
+{
+    /// <summary>The refusal for a proposal that is no longer open.</summary>
+    protected static Refusal AlreadyDecided { get; } =
+        Refusal.Of(ApiError.ProposalDecided, "This proposal has already been accepted or declined.");
+
+    /// <summary>The store for this kind of proposal.</summary>
+    protected IProposalStore<T> Store => store;
+
+    /// <summary>The clock for proposals and decisions.</summary>
+    protected TimeProvider Time => time;
+
+    /// <summary>Accepts or declines an open proposal.</summary>
+    public async Task<Edit<T>> DecideAsync(Author author, T proposal, ProposalState state, string? notes, CancellationToken cancellationToken)
+    {
+        if (proposal.State != ProposalState.Open) return new(null, AlreadyDecided);
+        if (state == ProposalState.Accepted)
+        {
+            var outcome = await BeginAcceptanceAsync(author, proposal, notes, cancellationToken);
+            if (outcome is not null) return outcome;
+        }
+
+        var now = time.GetUtcNow();
+        var decided = proposal with { State = state, DecidedBy = author.Actor.Subject, DecidedAt = now, Notes = notes };
+        return await SaveDecisionAsync(decided, CreateDecisionEntry(author, decided, now), cancellationToken);
+    }
+
+    /// <summary>Creates the refusal for a tenant that has the maximum number of open proposals.</summary>
+    protected static Edit<T> RefuseTooMany(int maxOpen) =>
+        Edit<T>.Refused(ApiError.TooManyProposals, $"{maxOpen} proposals are already waiting for an admin.");
+
+    /// <summary>Runs before an acceptance is saved. Returns the final outcome, or null to continue and save the decision.</summary>
+    protected abstract Task<Edit<T>?> BeginAcceptanceAsync(Author author, T proposal, string? notes, CancellationToken cancellationToken);
+
+    /// <summary>Creates the audit entry for a decision.</summary>
+    protected abstract AuditEntry CreateDecisionEntry(Author author, T decided, DateTimeOffset now);
+
+    /// <summary>Saves a decision, or refuses it if a concurrent decision was saved first.</summary>
+    protected virtual async Task<Edit<T>> SaveDecisionAsync(T decided, AuditEntry entry, CancellationToken cancellationToken) =>
+        await store.TrySaveDecisionAsync(decided, entry) ? new(decided) : new(null, AlreadyDecided);
+}

@@ -1,0 +1,81 @@
+using Cavra.Actors.Identity;
+using Cavra.Actors.Proposals;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Storage.Connections;
+using Cavra.Actors.Storage.Rows;
+using Cavra.Actors.Wire;
+using Npgsql;
+
+namespace Cavra.Actors.Storage.Proposals;
+
+/// <summary>Stores proposals as JSON documents. A decision applies only while the <c>state</c> column is <c>open</c>.</summary>
+/// <param name="maxOpen">The maximum number of open proposals in a tenant.</param>
+internal class ProposalStore<T>(DatabaseReads database, string table, int maxOpen) : IProposalStore<T>
+    where T : Proposal
+{
+    protected DatabaseReads Database => database;
+
+    protected FencedWrite Writer { get; } = new(database);
+
+    /// <summary>Additional columns for large texts, so that listing proposals does not read them.</summary>
+    protected virtual IReadOnlyList<string> TextColumns => [];
+
+    public virtual async Task<Page<T>> ListAsync(
+        TenantId tenant, ProposalState? state, int limit, string? cursor, CancellationToken cancellationToken)
+    {
+        var command = DatabaseReads.Sql(
+            $"""
+            SELECT proposal::text, proposal_seq FROM {table}
+            WHERE tenant_id = $1 AND ($2::text IS NULL OR state = $2) AND ($3::bigint IS NULL OR proposal_seq < $3)
+            ORDER BY proposal_seq DESC LIMIT $4
+            """,
+            tenant.Value, WireNames<ProposalState>.Name(state), Cursors.Single(cursor), limit + 1);
+        var rows = await database.AsTenantAsync(
+            tenant, command, DatabaseReads.ListOf(r => (Proposal: ReadDocument(r, 0), Seq: r.GetInt64(1))), cancellationToken);
+        return Cursors.Page(rows, limit, r => r.Proposal, r => Cursors.Of(r.Seq));
+    }
+
+    public virtual async Task<T?> FindAsync(TenantId tenant, string id, CancellationToken cancellationToken)
+    {
+        var columns = string.Join(", ", TextColumns.Prepend("proposal::text"));
+        var command = DatabaseReads.Sql($"SELECT {columns} FROM {table} WHERE tenant_id = $1 AND proposal_id = $2", tenant.Value, id);
+        var found = await database.AsTenantAsync(
+            tenant, command, DatabaseReads.ListOf(r => WithTexts(ReadDocument(r, 0), i => r.GetString(i + 1))), cancellationToken);
+        return found.SingleOrDefault();
+    }
+
+    public Task<bool> TryAddAsync(T proposal, AuditEntry audit)
+    {
+        var columns = string.Concat(TextColumns.Select(name => $", {name}"));
+        var values = string.Concat(TextColumns.Select((_, i) => $", ${i + 5}"));
+        var insert = $"""
+            INSERT INTO {table} (tenant_id, proposal_id, state, proposal{columns})
+            SELECT $1, $2, $3, $4::jsonb{values}
+            WHERE (SELECT count(*) FROM {table} WHERE tenant_id = $1 AND state = 'open') < {maxOpen}
+            RETURNING 1
+            """;
+        return Writer.SaveAsync(audit.Tenant.Value, insert, [.. CreateParameters(proposal, audit), .. GetTexts(proposal)], [audit]);
+    }
+
+    public virtual Task<bool> TrySaveDecisionAsync(T decided, AuditEntry audit) => Writer.SaveAsync(
+        audit.Tenant.Value,
+        $"UPDATE {table} SET state = $3, proposal = $4::jsonb WHERE tenant_id = $1 AND proposal_id = $2 AND state = 'open' RETURNING 1",
+        CreateParameters(decided, audit),
+        [audit]);
+
+    /// <summary>Returns the values of <see cref="TextColumns"/>.</summary>
+    protected virtual IReadOnlyList<string?> GetTexts(T proposal) => [];
+
+    /// <summary>Returns a copy that has the given value for each index of <see cref="TextColumns"/>.</summary>
+    protected virtual T WithTexts(T proposal, Func<int, string?> getText) => proposal;
+
+    /// <summary>Creates the SQL parameters $1 to $4: tenant, ID, state and document.</summary>
+    protected object?[] CreateParameters(T proposal, AuditEntry audit) =>
+    [
+        audit.Tenant.Value, proposal.ProposalId, proposal.State.WireName(),
+        JsonSerializer.Serialize(WithTexts(proposal, _ => null), WireJson.Options),
+    ];
+
+    protected static T ReadDocument(NpgsqlDataReader row, int column) => JsonSerializer.Deserialize<T>(row.GetString(column), WireJson.Options)!;
+}
