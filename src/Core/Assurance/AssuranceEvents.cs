@@ -42,7 +42,8 @@ public static class AssuranceEvents
     /// <summary>An audit package.</summary>
     public static AssuranceEvent Of(AuditPackage package, AuditDeliveryPlan plan) => Event(
         "cavra.go_backend.rollback_drill.acknowledgement_audit_delivery", plan.DeliveryId, plan.DeliveryId, plan.GeneratedAt, plan.GeneratedBy,
-        $"Rollback drill acknowledgement audit: {package.OutstandingCount} of {package.RouteCount} routes outstanding", package.AlertLevel, new()
+        $"Rollback drill acknowledgement audit: {package.OutstandingCount} of {package.RouteCount} notification routes have not been "
+            + "acknowledged", package.AlertLevel, new()
         {
             ["audit_id"] = package.AuditId,
             ["delivery_id"] = plan.DeliveryId,

@@ -76,7 +76,7 @@ public sealed class Redactor(RedactionRules rules) : IDisposable
         lock (Gate)
         {
             if (_registered.Count == MostSecrets)
-                throw new SecretRefusedException("too_many_secrets", $"more than {MostSecrets} values in one step");
+                throw new SecretRefusedException("too_many_secrets", $"a step can use at most {MostSecrets} secret values");
             var registration = new Registration(this, id, new PinnedBytes(trimmed.Length).Add(trimmed));
             _registered.Add(registration);
             Forget();

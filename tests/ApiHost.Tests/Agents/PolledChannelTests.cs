@@ -64,11 +64,11 @@ public sealed class PolledChannelTests(ApiFixture fixture)
         await poller.UntilAsync(async () => (await tenant.Viewer.Get("/api/v1/workers/both-1"))["transport"].ValueKind != JsonValueKind.Null);
         var opened = await socket.Http.PostRaw("/api/v1/agent/both-1/frames", "[]");
         opened.Status.ShouldBe(200, opened.Text);
-        (await socket.Closed()).Reason.ShouldBe("replaced by a later channel");
+        (await socket.Closed()).Reason.ShouldBe("replaced by a newer connection");
 
         var waiting = socket.Http.PostRaw($"/api/v1/agent/both-1/frames?channel={opened["channel"]}&wait=10", "[]");
         await using var later = await TestWorker.Reconnect(fixture.Host, socket);
-        (await waiting).ShouldBeProblem(409, "channel_closed")["detail"].GetString()!.ShouldContain("replaced by a later channel");
+        (await waiting).ShouldBeProblem(409, "channel_closed")["detail"].GetString()!.ShouldContain("replaced by a newer connection");
         (await socket.Http.PostRaw($"/api/v1/agent/both-1/frames?channel={opened["channel"]}", "[]")).ShouldBeProblem(409, "channel_closed");
         later.Socket.State.ShouldBe(System.Net.WebSockets.WebSocketState.Open);
     }
@@ -153,7 +153,7 @@ public sealed class PolledChannelTests(ApiFixture fixture)
         (await new ApiClient(stranger).PostRaw("/api/v1/agent/poll-none/frames", "[]")).ShouldBeProblem(404, "worker_not_registered");
         (await worker.Http.PostRaw(channel, "[]")).Status.ShouldBe(200);
         var flood = await worker.Http.PostRaw(channel, $"[{string.Join(',', Enumerable.Repeat("7", 101))}]");
-        flood.ShouldBeProblem(409, "channel_closed")["detail"].GetString()!.ShouldContain("too many frames could not be read");
+        flood.ShouldBeProblem(409, "channel_closed")["detail"].GetString()!.ShouldContain("too many malformed messages");
     }
 
     [Fact]

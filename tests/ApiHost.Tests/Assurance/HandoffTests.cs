@@ -88,7 +88,8 @@ public sealed class HandoffTests(ApiFixture fixture)
         string[] names = ["requested_by", "scheduler_ref", "evidence_sink_ref", "retry_policy_ref", "worker_owner", "handoff_status"];
         names.Select(name => shown[name].GetString()).ShouldBe(["console", "nightly", "vault", "twice", "ann", "blocked"]);
         shown["checks"].EnumerateArray().Select(c => c.GetProperty("name").GetString()).ShouldBe(["a", "b"]);
-        shown["checks"][1].GetProperty("detail").GetString().ShouldBe("The check is required, but no worker target covers it.");
+        shown["checks"][1].GetProperty("detail").GetString().ShouldBe(
+            "This check is required, but it is not listed in the handoff's worker_targets.");
     }
 
     [Theory]

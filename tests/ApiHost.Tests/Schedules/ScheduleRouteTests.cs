@@ -68,17 +68,17 @@ public class ScheduleRouteTests(ApiFixture fixture)
     }
 
     [Theory]
-    [InlineData("cron", "0 3 31 2 *", "never matches a date")]
+    [InlineData("cron", "0 3 31 2 *", "does not match any date")]
     [InlineData("cron", "H 3 * * *", "invalid minute")]
     [InlineData("cron", "* * *", "5 fields")]
     [InlineData("every", "30s", "at least a minute")]
     [InlineData("time_zone", "Europe/Berlim", "Did you mean Europe/Berlin?")]
-    [InlineData("quiet", new[] { "mon-sun" }, "every run time")]
+    [InlineData("quiet", new[] { "mon-sun" }, "all scheduled run times")]
     [InlineData("runbook_id", "rb-harmles", "rb-harmles")]
     [InlineData("inputs.path", null, "is not an input")]
     [InlineData("environment_profile", "moon", "one of")]
     [InlineData("jitter", "99h", "at most 12h")]
-    [InlineData("max_lateness", "1h", "only with catch_up: once")]
+    [InlineData("max_lateness", "1h", "only be set when catch_up is 'once'")]
     [InlineData("overlap", "queue", "one of skip")]
     [InlineData("croon", "0 3 * * *", "not a known field")]
     public async Task WrongField_IsNamed_AndNothingIsStored(string field, object? value, string problem)

@@ -20,7 +20,7 @@ public sealed class SchedulePageTests(ConsoleFixture fixture)
         await dialog.GetByLabel("Name", new() { Exact = true }).FillAsync("counting");
         await dialog.Locator("[data-runbook=rb-lines]").ClickAsync();
         await dialog.GetByLabel("Cron expression").FillAsync("0 3 31 2 *");
-        await dialog.GetByText("never matches a date").WaitForAsync();
+        await dialog.GetByText("does not match any date").WaitForAsync();
         await dialog.GetByLabel("Cron expression").FillAsync("30 4 1 1 *");
         await dialog.Locator(".dates li").Filter(new() { HasText = "-01-01 04:30:00" }).First.WaitForAsync();
         await dialog.GetByRole(AriaRole.Button, new() { Name = "Add", Exact = true }).ClickAsync();

@@ -63,7 +63,7 @@ public class SessionPauseTests
         play.Ask(Pause(PauseAt.Host));
 
         SessionViews.Of(play.It).Stopping!.Effect.ShouldBe(
-            "worker-a cannot stop between hosts and will finish the step first, including on web-2 and web-3");
+            "worker-a cannot pause partway through a step's hosts, so the step will first finish on all hosts, including web-2 and web-3");
         SessionFrames.Command(play.It, play.It.Run!).Hold.ShouldBeFalse();
     }
 

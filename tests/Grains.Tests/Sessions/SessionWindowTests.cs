@@ -33,7 +33,7 @@ public class SessionWindowTests
         play.State.ShouldBe(SessionState.Failed);
         play.Events.OfType<StepStarted>().ShouldBeEmpty();
         play.Last<StepFailed>().Detail.ShouldNotBeNull().ShouldMatch(
-            "^No changes in the evening .*Allowed again from Sun 2025-11-09 00:00:00.*Start the run again when the window is open");
+            "^No changes in the evening .*Allowed again from Sun 2025-11-09 00:00:00.*Start the run again at a time when policy allows the change");
     }
 
     [Fact]

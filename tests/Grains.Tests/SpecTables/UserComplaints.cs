@@ -164,7 +164,7 @@ public class UserComplaints
             await c.Start(Steps(1));
             await c.Until(() => c.Names().Contains("session.assignment_failed"), "refused");
             var why = await c.Why();
-            why.WaitingFor.ShouldBe("the retry delay after a failed assignment");
+            why.WaitingFor.ShouldBe("the next attempt to assign a worker (the previous attempt failed)");
             why.NextTryAt.ShouldBe(c.When("session.assignment_failed").AddSeconds(5));
         });
 

@@ -19,7 +19,7 @@ public class OutdatedWorkerTests
         worker.Decide(new WorkerCommand.Reserve(Place(First, 1), T0)).Refusal.ShouldNotBeNull().Code.ShouldBe("draining");
         var view = WorkerProjection.View(Id, worker, Timing).ShouldNotBeNull();
         view.State.ShouldBe(WorkerState.Draining);
-        view.Reason.ShouldNotBeNull().ShouldContain("install the server's version");
+        view.Reason.ShouldNotBeNull().ShouldContain("install the same Cavra version");
     }
 
     [Fact]

@@ -65,7 +65,7 @@ public sealed class HostSelectorTests
     [InlineData("somethingelse", "Host somethingelse is not in the inventory.")]
     [InlineData("web 1", "'web 1' is neither a host name nor a label such as role=web.")]
     [InlineData("web-9", "Host web-9 belongs to prod, but this run is in dev.")]
-    [InlineData("web-3", "Host web-3 is no longer listed by its source cmdb.")]
+    [InlineData("web-3", "Host web-3 is no longer listed by its inventory source cmdb.")]
     [InlineData("web-1, db-1, web-1", "Host web-1 is listed twice.")]
     [InlineData("web-1, site=fra", "'web-1, site=fra' mixes names and labels. Use either names or labels.")]
     [InlineData("wbe*", "No dev host has a name that starts with 'wbe'.")]
@@ -103,7 +103,7 @@ public sealed class HostSelectorTests
     [InlineData("a>a", "The jump hosts of a form a cycle: a -> a.")]
     [InlineData("a>b b>c c>b", "The jump hosts of a form a cycle: a -> b -> c -> b.")]
     [InlineData("a>b b>c", "The jump host c of b is not in the inventory.")]
-    [InlineData("a>gone gone", "The jump host gone of a is no longer listed by its source cmdb.")]
+    [InlineData("a>gone gone", "The jump host gone of a is no longer listed by its inventory source cmdb.")]
     [InlineData("a>prod prod", "The jump host prod of a belongs to prod, but a belongs to dev.")]
     [InlineData("a>b b>c c>d d>e e>f f>g g>h h>i i>j j", "Host a is behind more than 8 jump hosts.")]
     public void JumpHosts_OnTheWay_MustBeUsable(string hosts, string? problem)

@@ -40,7 +40,7 @@ public sealed class KnownHostTests
     [Fact]
     public void StepWithoutPlaybook_TakesNone() =>
         RunbookLoader.Load("{runbook_id: rb-a, title: A, steps: [{name: X, hosts: web-1, inventory: db-1, command: [ls]}]}").Problems.Single().Message
-            .ShouldContain("inventory requires connector: ansible");
+            .ShouldContain("inventory field requires connector: ansible");
 
     private static CompiledPlan Plan(string inventory, IReadOnlyDictionary<string, InventoryHost> hosts) =>
         PlaybookPlan.Of($"inventory: '{inventory}'", hosts);

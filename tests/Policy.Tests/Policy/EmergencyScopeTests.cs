@@ -66,7 +66,7 @@ public sealed class EmergencyScopeTests
     [InlineData("team=payments", "{{host.address}}", null)]
     [InlineData("pay-1", "{{host.address}}", null)]
     [InlineData("team=web", "{{host.address}}", "does not meet the condition for an emergency change")]
-    [InlineData("team=payments", "hr-db.example", "covers only steps that act on those hosts")]
+    [InlineData("team=payments", "hr-db.example", "only steps that run on those hosts can meet it")]
     [InlineData("all", "{{host.address}}", "The run changes 4 hosts")]
     public void Group_IsCoveredOnlyWhenItActsOnTheRulesHosts(string hosts, string address, string? problem)
     {

@@ -102,7 +102,7 @@ public sealed class ImpossibleConditionTests
     [InlineData("steps.decide.answer in ['Switch', 'done']", "never 'done'")]
     [InlineData("steps.decide.answer != 'Switch' && steps.decide.answer != 'Wait'", "is never true")]
     [InlineData("'ber' == steps.decide.site", "one of 'fra', 'ams'")]
-    [InlineData("steps.decide.count == 0", "convert the name with int()")]
+    [InlineData("steps.decide.count == 0", "convert the field with int()")]
     [InlineData("steps.decide.state == 'success'", "'succeeded'")]
     [InlineData("steps.decide.exit_code == '0'", "a number, without quotes")]
     [InlineData("inputs.mode == 'Fast'", "Did you mean 'fast'?")]

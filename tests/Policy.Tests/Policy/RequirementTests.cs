@@ -135,9 +135,9 @@ public sealed class RequirementTests
     [InlineData("when: now.hour = 3, deny: R.", "requirements[0].when", "use ==")]
     [InlineData("when: 'true', deny: R., zone: Europe/Berln", "requirements[0].zone", "Did you mean Europe/Berlin?")]
     [InlineData("when: 'true', approval: two of payments", "requirements[0].approval", "not a valid number of approvers")]
-    [InlineData("when: 'true'", "requirements[0]", "exactly one of approval")]
-    [InlineData("when: 'true', deny: R., approval: 1 of sre", "requirements[0]", "exactly one of approval")]
-    [InlineData("when: 'true', approval: 1 of sre, except: break_glass", "requirements[0].except", "only allowed together with deny")]
+    [InlineData("when: 'true'", "requirements[0]", "must set either 'approval'")]
+    [InlineData("when: 'true', deny: R., approval: 1 of sre", "requirements[0]", "must set either 'approval'")]
+    [InlineData("when: 'true', approval: 1 of sre, except: break_glass", "requirements[0].except", "only be used together with 'deny'")]
     public void RequirementCannotBeJudged_FileIsRefusedWithItsPlace(string fields, string path, string message)
     {
         PolicyData.Load(Data($"- {{id: a, {fields}}}"), out var problems).ShouldBeNull();

@@ -99,7 +99,7 @@ public sealed class RunbookLoaderTests
     [InlineData("writable: [/srv/../etc]", "steps[0].writable[0]", ".. segments")]
     [InlineData("network: [db-1]", "steps[0].network[0]", "host:port")]
     [InlineData("network: [\"db-1:0\"]", "steps[0].network[0]", "host:port")]
-    [InlineData("action_budget: {per: 1h, max: 3}", "steps[0].action_budget", "requires targets")]
+    [InlineData("action_budget: {per: 1h, max: 3}", "steps[0].action_budget", "must also set targets")]
     [InlineData("targets: [\"host:{{inputs.hots}}\"]", "steps[0].targets[0]", "not declared")]
     public void BadStepField_Loaded_IsReportedAtItsPlace(string lines, string path, string message)
     {

@@ -9,7 +9,7 @@ namespace Cavra.Actors.Policy.Tests.Schedules;
 public class ScheduleRulesTests
 {
     [Theory]
-    [InlineData("0 3 31 2 *", "cron", "never matches a date")]
+    [InlineData("0 3 31 2 *", "cron", "does not match any date")]
     [InlineData("61 * * * *", "cron", "between 0 and 59")]
     [InlineData("* * * *", "cron", "5 fields")]
     [InlineData("", "cron", "5 fields")]
@@ -52,9 +52,9 @@ public class ScheduleRulesTests
         Problem(Rule("0 3 * * *") with { TimeZone = zone }).ShouldStartWithField("time_zone", problem);
 
     [Theory]
-    [InlineData("mon-sun", "excludes every run time")]
-    [InlineData("00:00-24:00", "excludes every run time")]
-    [InlineData("02:00-04:00", "excludes every run time")]
+    [InlineData("mon-sun", "covers all scheduled run times")]
+    [InlineData("00:00-24:00", "covers all scheduled run times")]
+    [InlineData("02:00-04:00", "covers all scheduled run times")]
     [InlineData("weekend", "must specify days, times or both")]
     [InlineData("sat 25:00-26:00", "must specify days, times or both")]
     [InlineData("sat 09:00-09:00", "must specify days, times or both")]
@@ -70,7 +70,7 @@ public class ScheduleRulesTests
     {
         Problem(Rule("0 3 * * *") with { Every = "1h" }).ShouldStartWithField("cron", "exactly one of the two");
         Problem(Rule(null)).ShouldStartWithField("cron", "is required");
-        Problem(Rule("0 3 * * *") with { MaxLateness = "1h" }).ShouldStartWithField("max_lateness", "only with catch_up: once");
+        Problem(Rule("0 3 * * *") with { MaxLateness = "1h" }).ShouldStartWithField("max_lateness", "only be set when catch_up is 'once'");
         Problem(Rule("0 3 * * *") with { MaxLateness = "8d", CatchUp = ScheduleCatchUp.Once }).ShouldStartWithField("max_lateness", "at most 7d");
         Problem(Rule("0 3 * * *") with { Jitter = "13h" }).ShouldStartWithField("jitter", "at most 12h");
         Problem(Rule("0 3 * * *") with { Quiet = [.. Enumerable.Repeat("sat", 21)] }).ShouldStartWithField("quiet", "at most 20");

@@ -83,8 +83,8 @@ public sealed class PlaybookTests
     }
 
     [Theory]
-    [InlineData("connector: ansible\n    hosts: all\n    command: [site.yml]", "requires folder")]
-    [InlineData("folder: x\n    command: [\"true\"]", "does not support folder")]
+    [InlineData("connector: ansible\n    hosts: all\n    command: [site.yml]", "requires the folder field")]
+    [InlineData("folder: x\n    command: [\"true\"]", "does not support the folder field")]
     [InlineData("connector: ansible\n    folder: /etc\n    hosts: all\n    command: [site.yml]", "a path relative to the runbook")]
     [InlineData("connector: ansible\n    folder: x\n    command: [site.yml]", "needs hosts")]
     [InlineData("connector: ansible\n    folder: x\n    hosts: all\n    command: [site.yml, -e, a=1 b=2]", "a separate -e")]

@@ -101,7 +101,7 @@ public sealed class StepConditionTests
         StepCondition.Parse(new string('(', 500) + "true" + new string(')', 500), out var deep, out _).ShouldBeNull();
         deep.ShouldContain("brackets");
         StepCondition.Parse("[1].all(a, [1].all(b, [1].all(c, true)))", out var lists, out _).ShouldBeNull();
-        lists.ShouldContain("lists");
+        lists.ShouldContain("list operations");
     }
 
     [Fact]

@@ -97,7 +97,7 @@ public static class RetryRules
         var next = failedAt.AddMinutes(delay);
         var (action, reason) =
             progress.Failures >= policy.MaxRetryAttempts ? ("suppress",
-                $"failed {progress.Failures} times; the limit is {policy.MaxRetryAttempts} attempts")
+                $"the delivery failed {progress.Failures} times; the limit is {policy.MaxRetryAttempts} attempts")
             : now < next ? ("wait", $"the retry delay of {delay} minutes since the last failure has not elapsed")
             : ("retry", "the delivery failed and can be retried");
         return new(

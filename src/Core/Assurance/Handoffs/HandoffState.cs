@@ -90,7 +90,7 @@ public static class HandoffRules
         var terms = handoff.Terms ?? new();
         var because = terms.IsBlocked
             ? "The handoff is blocked" + (terms.Blockers.IsEmpty ? "." : $": {string.Join(", ", terms.Blockers)}.")
-            : "The check is required, but no worker target covers it.";
+            : "This check is required, but it is not listed in the handoff's worker_targets.";
         return
         [
             .. handoff.Targets.Distinct(StringComparer.Ordinal).Select(t => new HandoffCheck(t, "planned", null, null, null, now, [])),

@@ -86,7 +86,7 @@ public static class SaasContract
                     "schedulers, workers, connectors, retries, evidence sinks and the customer data they process remain in the private service",
             },
             handoff.RequiredChecks,
-            "An operator accepts the handoff with POST /api/v1/handoffs; the checks then run on their schedule."
+            "To start running the checks on their schedule, accept the handoff with POST /api/v1/handoffs."
         );
 
     /// <summary>The pair for operating automation.</summary>

@@ -21,7 +21,8 @@ public sealed record SaasHandoff(
     ImmutableArray<string> Blockers)
 {
     private const string Checks = "required_checks", Targets = "worker_targets";
-    private const string ChecksText = "The required checks (default: the worker targets, or all seven checks if there are none)";
+    private const string ChecksText = "The checks that must run (default: the checks in worker_targets, or all seven checks if "
+        + "worker_targets is empty)";
 
     /// <summary>What a worker may do.</summary>
     public static readonly ImmutableArray<string> Modes = ["dry_run", "shadow", "live", "unknown"];
@@ -43,10 +44,10 @@ public sealed record SaasHandoff(
             fields.Label("deployment_environment", "The deployment environment (default: production)", "production"),
             fields.Exactly("worker_mode", "The worker mode (default: dry_run)", "dry_run", Modes.AsSpan()),
             fields.Labels(Checks, ChecksText, checks),
-            fields.Labels(Targets, "The worker targets (default: the required checks)", checks),
+            fields.Labels(Targets, "The checks that workers will run (default: the same as required_checks)", checks),
             fields.Exactly("handoff_status", "The handoff status (default: requires_private_service)", "requires_private_service", Statuses.AsSpan()),
             fields.Label("scheduler_ref", "A label that identifies the scheduler", "scheduler-pending"),
-            fields.Label("evidence_sink_ref", "A label that identifies the evidence sink", "evidence-sink-pending"),
+            fields.Label("evidence_sink_ref", "A label that identifies where evidence is stored", "evidence-sink-pending"),
             fields.Label("retry_policy_ref", "A label that identifies the retry policy", "retry-policy-pending"),
             fields.Label("worker_owner", "The owner of the workers", "operations-owner"),
             [

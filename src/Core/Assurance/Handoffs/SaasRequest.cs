@@ -19,10 +19,10 @@ public static class SaasRequest
     [
         .. PublicFields.Shape(fields).Fields,
         new("schema_version", new ChoiceShape("The schema version of the contract document", [.. Schemas])),
-        new("operation", new ChoiceShape("The contract's operation", SaasContract.Automation, SaasContract.Handoff)),
-        new(Payload, new TableShape("The request fields, when sent as a contract document", new AnyShape(""), int.MaxValue)),
-        new(Request, new TableShape("The request part of a request/response pair returned by the contract", new AnyShape(""), int.MaxValue)),
-        new(Response, new TableShape("The response part of a request/response pair returned by the contract", new AnyShape(""), int.MaxValue)),
+        new("operation", new ChoiceShape("The requested operation", SaasContract.Automation, SaasContract.Handoff)),
+        new(Payload, new TableShape("The request fields, if you wrap them in a versioned contract document", new AnyShape(""), int.MaxValue)),
+        new(Request, new TableShape("The request object from a previously generated contract document", new AnyShape(""), int.MaxValue)),
+        new(Response, new TableShape("The response object from a previously generated contract document", new AnyShape(""), int.MaxValue)),
     ]);
 
     /// <summary>What the contract writes around the fields, and what asks for nothing.</summary>

@@ -163,9 +163,9 @@ public static class WorkerHealthRules
     private static string Advice(string category) =>
         category switch
         {
-            "missed_worker_run" => "Run the worker. A manual run also starts its schedule.",
+            "missed_worker_run" => "Run the audit retry worker manually. This also starts its schedule.",
             "failed_worker_run" => "Review the last run, then run the worker again.",
-            "retryable_deliveries" => "Accept the retries in the latest plan, then run the worker in live mode.",
+            "retryable_deliveries" => "Accept the retries proposed in the latest retry plan, then run the audit retry worker in live mode.",
             "connector_failure" => "Review the failed deliveries, and check the connector's URL, credentials and responses.",
             "stale_retry_plan" => "Create a new retry plan.",
             _ => "Re-enable the worker's schedule.",

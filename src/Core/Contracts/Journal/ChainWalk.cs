@@ -42,5 +42,6 @@ public sealed class ChainWalk(TenantId tenant, SessionId session, bool isArchive
     /// <summary>Holds the end against the head that is kept elsewhere: a chain that was cut off holds in itself.</summary>
     public ChainBreak? End(ImmutableArray<byte> head) => head.AsSpan().SequenceEqual(_previous.AsSpan())
         ? null
-        : new(Last + 1, $"the run's chain head does not match event {Last}: later events are missing or the head was modified");
+        : new(Last + 1, $"the run's latest recorded hash does not match event {Last}: either later events are missing or the "
+            + "recorded hash was modified");
 }

@@ -23,14 +23,14 @@ public sealed record ApiError
     public static readonly ApiError AccountBudgetUsed = Declare("account_budget_used", 403, "The service account has reached its run limit");
     public static readonly ApiError AccountDisabled = Declare("account_disabled", 403, "The service account is disabled");
     public static readonly ApiError AccountExpired = Declare("account_expired", 403, "The service account has expired");
-    public static readonly ApiError AccountScope = Declare("account_scope", 403, "Outside the service account's scope");
+    public static readonly ApiError AccountScope = Declare("account_scope", 403, "The request is outside the service account's scope");
     public static readonly ApiError AgentsStopped = Declare("agents_stopped", 403, "All AI agents are stopped");
     public static readonly ApiError Forbidden = Declare("forbidden", 403, "Permission denied");
     public static readonly ApiError InsecureTransport = Declare("insecure_transport", 403, "Secure connection required");
     public static readonly ApiError NotAuthor = Declare("not_author", 403, "You are not the author");
     public static readonly ApiError NotEligible = Declare("not_eligible", 403, "You are not an eligible approver");
     public static readonly ApiError OriginNotAllowed = Declare("origin_not_allowed", 403, "Origin not allowed");
-    public static readonly ApiError PersonRequired = Declare("person_required", 403, "This action requires a person");
+    public static readonly ApiError PersonRequired = Declare("person_required", 403, "This action must be performed by a human user");
     public static readonly ApiError RoleNotHeld = Declare("role_not_held", 403, "You do not have this role");
     public static readonly ApiError SelfApproval = Declare("self_approval", 403, "You cannot approve your own run");
     public static readonly ApiError SelfConfirm = Declare("self_confirm", 403, "You cannot confirm your own request");
@@ -56,8 +56,9 @@ public sealed record ApiError
     public static readonly ApiError AnswerInvalid = Declare("answer_invalid", 409, "Invalid answer");
     public static readonly ApiError ApprovalExpired = Declare("approval_expired", 409, "The approval has expired");
     public static readonly ApiError BreakGlassOver = Declare("break_glass_over", 409, "The break-glass request has expired");
-    public static readonly ApiError ChangesHeldTargets = Declare("changes_held_targets", 409, "The target is locked by the paused run");
-    public static readonly ApiError ChannelClosed = Declare("channel_closed", 409, "The worker's channel is closed");
+    public static readonly ApiError ChangesHeldTargets = Declare("changes_held_targets", 409,
+        "The change affects a target that the paused run has locked");
+    public static readonly ApiError ChannelClosed = Declare("channel_closed", 409, "The worker's connection is closed");
     public static readonly ApiError ClusterUpgrading = Declare("cluster_upgrading", 409, "Cluster upgrade in progress");
     public static readonly ApiError CommandsRunning = Declare("commands_running", 409, "The investigation has active commands");
     public static readonly ApiError CredentialError = Declare("credential_error", 409, "Credential unavailable");
@@ -67,7 +68,7 @@ public sealed record ApiError
         Declare("idempotency_in_progress", 409, "A request with this idempotency key is in progress");
     public static readonly ApiError InvestigationClosed = Declare("investigation_closed", 409, "The investigation is closed");
     public static readonly ApiError LeaseReplayed = Declare("lease_replayed", 409, "The credentials were already issued");
-    public static readonly ApiError NoQuestion = Declare("no_question", 409, "The question is not open");
+    public static readonly ApiError NoQuestion = Declare("no_question", 409, "The step is not waiting for this answer");
     public static readonly ApiError NotAwaitingApproval = Declare("not_awaiting_approval", 409, "No approval is pending");
     public static readonly ApiError NotPaused = Declare("not_paused", 409, "The run is not paused");
     public static readonly ApiError NothingToReview = Declare("nothing_to_review", 409, "Break-glass access was never activated");
@@ -76,12 +77,12 @@ public sealed record ApiError
     public static readonly ApiError ProposalDecided = Declare("proposal_decided", 409, "The proposal was already accepted or declined");
     public static readonly ApiError QuestionOpen = Declare("question_open", 409, "The run is waiting for an answer");
     public static readonly ApiError RetryPlanOutdated = Declare("retry_plan_outdated", 409, "The retry plan is outdated");
-    public static readonly ApiError ReviewOpen = Declare("review_open", 409, "A review is pending");
+    public static readonly ApiError ReviewOpen = Declare("review_open", 409, "An earlier break-glass request must be reviewed first");
     public static readonly ApiError RunbookFollowsSource = Declare("runbook_follows_source", 409, "The runbook is managed in a repository");
     public static readonly ApiError RunbookRetired = Declare("runbook_retired", 409, "The runbook is archived");
-    public static readonly ApiError RunbookUsed = Declare("runbook_used", 409, "The runbook has existing runs");
+    public static readonly ApiError RunbookUsed = Declare("runbook_used", 409, "The runbook has run history and cannot be deleted");
     public static readonly ApiError ScheduleRunning = Declare("schedule_running", 409, "The schedule has an active run");
-    public static readonly ApiError StaleAssignment = Declare("stale_assignment", 409, "The assignment is no longer current");
+    public static readonly ApiError StaleAssignment = Declare("stale_assignment", 409, "The worker's assignment to this run is outdated");
     public static readonly ApiError TicketBusy = Declare("ticket_busy", 409, "The ticket already has an active run");
     public static readonly ApiError TokenEnded = Declare("token_ended", 409, "The token has expired or was revoked");
     public static readonly ApiError TooManyComments = Declare("too_many_comments", 409, "Comment limit reached");
@@ -101,7 +102,7 @@ public sealed record ApiError
     public static readonly ApiError RangeNotSatisfiable = Declare("range_not_satisfiable", 416, "Range not satisfiable");
 
     public static readonly ApiError AccountsFull = Declare("accounts_full", 422, "Service account limit reached");
-    public static readonly ApiError ConditionTooCostly = Declare("condition_too_costly", 422, "A condition exceeds the cost limit");
+    public static readonly ApiError ConditionTooCostly = Declare("condition_too_costly", 422, "A condition is too expensive to evaluate");
     public static readonly ApiError CredentialScope = Declare("credential_scope", 422, "The credential has no value for this environment");
     public static readonly ApiError EmergencyRefused = Declare("emergency_refused", 422, "Emergency change not allowed");
     public static readonly ApiError EnvironmentNotAllowed =
@@ -120,7 +121,8 @@ public sealed record ApiError
     public static readonly ApiError PolicyDenied = Declare("policy_denied", 422, "Denied by policy");
     public static readonly ApiError QuorumUnsatisfiable = Declare("quorum_unsatisfiable", 422, "Not enough eligible approvers");
     public static readonly ApiError RollbackRequired = Declare("rollback_required", 422, "A rollback is required");
-    public static readonly ApiError RunbookNotDerivable = Declare("runbook_not_derivable", 422, "No single runbook matches the ticket");
+    public static readonly ApiError RunbookNotDerivable = Declare("runbook_not_derivable", 422,
+        "Cannot determine which runbook to use for the ticket");
     public static readonly ApiError SchedulesFull = Declare("schedules_full", 422, "Schedule limit reached");
     public static readonly ApiError SecretInCommand = Declare("secret_in_command", 422, "The command contains a secret");
     public static readonly ApiError SourcesFull = Declare("sources_full", 422, "Repository limit reached");

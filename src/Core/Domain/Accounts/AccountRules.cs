@@ -55,7 +55,7 @@ public static class AccountRules
             );
         // GET /api/v1/accounts/agents is another address.
         else if (account.Name == "agents") yield return ("name", "must not be 'agents', which is reserved for all AI agents");
-        if (IsReserved(account.Owner)) yield return ("owner", "must be a person");
+        if (IsReserved(account.Owner)) yield return ("owner", "must be a human user");
         if (account.Roles.IsEmpty) yield return ("roles", $"must include at least one of: {string.Join(", ", Roles)}");
         foreach (var role in account.Roles.Except(Roles))
             yield return (

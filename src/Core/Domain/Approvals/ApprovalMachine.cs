@@ -34,7 +34,7 @@ internal static class ApprovalMachine
             : task!.Request.ExpiresAt <= tick.Now ? new([Breach(tick.Now)])
             : RemindAt(task) <= tick.Now ? new([new ApprovalEvent.Reminded(tick.Now)])
             : new([]),
-        _ => throw new InvalidOperationException($"no rule for {command.GetType().Name}"),
+        _ => throw new InvalidOperationException($"Unsupported command type: {command.GetType().Name}."),
     };
 
     public static Approval? Apply(Approval? task, ImmutableArray<ApprovalEvent> events)
@@ -56,7 +56,7 @@ internal static class ApprovalMachine
                 ResolvedAt = decided.At,
             },
             ApprovalEvent.Expired expired => task! with { State = ApprovalState.Expired, Reason = expired.Reason, ResolvedAt = expired.At },
-            _ => throw new InvalidOperationException($"no rule for {e.GetType().Name}"),
+            _ => throw new InvalidOperationException($"Unsupported event type: {e.GetType().Name}."),
         };
 
     public static bool IsOpen(Approval? task) => task?.State.IsOpen() == true;
@@ -154,7 +154,8 @@ internal static class ApprovalMachine
         }
 
         if (task.Reason != Sla)
-            return Refusal.Of(ApiError.NotAwaitingApproval, "This approval is no longer valid because its steps have changed or ended.");
+            return Refusal.Of(ApiError.NotAwaitingApproval, "This approval is no longer valid because the steps that it covers "
+                + "have changed or finished.");
         var refusal = Refusal.Of(ApiError.ApprovalExpired, "This approval has expired. Review the approval that replaced it.");
         return Successor(task) is { } successor ? refusal.With("successor", successor.Value) : refusal;
     }

@@ -33,7 +33,7 @@ internal static class ApprovalProjection
                 ),
                 ApprovalEvent.Decided decided => ("approval.decide", decided.Approved ? "approved" : "rejected"),
                 ApprovalEvent.Expired expired => ("approval.expire", $"{expired.Reason}: {expired.Detail}"),
-                _ => throw new InvalidOperationException($"no audit row for {e.GetType().Name}"),
+                _ => throw new InvalidOperationException($"Cannot create an audit record for the unsupported event type {e.GetType().Name}."),
             };
             rows.Add(new AuditEntry(now, actor.Subject, task.Request.Tenant, action, task.Request.ApprovalId.Value, "ok", actor.Ip, traceId, detail));
         }

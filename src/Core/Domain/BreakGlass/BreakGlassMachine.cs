@@ -67,7 +67,7 @@ internal static class BreakGlassMachine
             BreakGlassCommand.Withdraw withdraw => new(
                 item with { State = BreakGlassState.Reviewed, ReviewedBy = "system", ReviewedAt = withdraw.Now, Notes = "the run did not start" },
                 BreakGlassChange.Withdrawn),
-            _ => throw new InvalidOperationException($"no rule for {command.GetType().Name}"),
+            _ => throw new InvalidOperationException($"Unsupported command type: {command.GetType().Name}."),
         };
     }
 

@@ -38,9 +38,9 @@ internal static class WorkerMatching
         if (!worker.Tenants.IsEmpty && !worker.Tenants.Contains(request.Tenant))
             return new("tenant", "does not serve this tenant");
         if (request.InProcess && !worker.InProcess)
-            return new("engine", "is not the server's built-in engine, which this run requires");
+            return new("engine", "cannot accept this run, which must use the server's built-in worker");
         return !request.InProcess && worker.InProcess
-            ? new("engine", "is the server's built-in engine, which only accepts runs started while worker orchestration is off")
+            ? new("engine", "is the server's built-in worker, which only accepts runs that were started with worker orchestration disabled")
             : null;
     }
 

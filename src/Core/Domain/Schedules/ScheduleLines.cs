@@ -50,7 +50,7 @@ public static class ScheduleLines
         Code = d.Reason,
         Detail = d.Reason switch
         {
-            ScheduleHold.QuietHours => "The run was due during quiet hours.",
+            ScheduleHold.QuietHours => "The run was scheduled during quiet hours.",
             ScheduleHold.Paused => "The schedule was paused.",
             _ => "The run could not start on time because the server or the database was unavailable.",
         },

@@ -54,16 +54,16 @@ public static class ScheduleRules
         var times = Times(tenant, schedule, fail);
         if (schedule.MaxLateness is { } lateness)
         {
-            if (schedule.CatchUp == ScheduleCatchUp.Skip) fail("max_lateness", "applies only with catch_up: once");
+            if (schedule.CatchUp == ScheduleCatchUp.Skip) fail("max_lateness", "can only be set when catch_up is 'once'");
             else if (!DurationText.TryParse(lateness, out var longest) || longest <= TimeSpan.Zero || longest > LongestLateness)
                 fail("max_lateness", $"must be a duration such as 2h, at most {LongestLateness.Days}d");
         }
 
         if (times is null) return null;
         var field = schedule.Cron is null ? "every" : "cron";
-        if (times.NextOfRule(now) is not { } first) fail(field, "never matches a date");
+        if (times.NextOfRule(now) is not { } first) fail(field, "does not match any date, so the schedule would never run");
         else if (IsTooOften(times, first)) fail(field, "must schedule runs at least one minute apart");
-        else if (times.Next(now) is null) fail("quiet", "excludes every run time of the schedule");
+        else if (times.Next(now) is null) fail("quiet", "covers all scheduled run times, so the schedule would never run");
         else return times;
         return null;
     }

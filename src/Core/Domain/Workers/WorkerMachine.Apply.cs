@@ -61,7 +61,7 @@ internal static partial class WorkerMachine
                 GraceEndsAt = null,
                 SessionsToldLost = status.Held.Count > 0,
             },
-            _ => throw new InvalidOperationException($"no rule for {e.GetType().Name}"),
+            _ => throw new InvalidOperationException($"Unsupported event type: {e.GetType().Name}."),
         };
 
     private static WorkerStatus Registered(WorkerStatus status, WorkerEvent.Registered e) =>

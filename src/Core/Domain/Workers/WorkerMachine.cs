@@ -9,7 +9,7 @@ namespace Cavra.Actors.Domain.Workers;
 internal static partial class WorkerMachine
 {
     /// <summary>The reason of a drain that the worker itself asked for; registering again ends it.</summary>
-    public const string OwnDrain = "the worker asked to drain";
+    public const string OwnDrain = "the worker requested to be drained";
 
     public static WorkerDecision Decide(WorkerStatus status, WorkerCommand command, WorkerTiming timing) => command switch
     {
@@ -35,7 +35,7 @@ internal static partial class WorkerMachine
         WorkerCommand.Drain drain => Drain(status, drain),
         WorkerCommand.Undrain => Undrain(status),
         WorkerCommand.Unregister unregister => Unregister(status, unregister),
-        _ => throw new InvalidOperationException($"no rule for {command.GetType().Name}"),
+        _ => throw new InvalidOperationException($"Unsupported command type: {command.GetType().Name}."),
     };
 
     private static WorkerDecision Register(WorkerStatus status, WorkerCommand.Register command)

@@ -56,7 +56,7 @@ internal static class WorkerProjection
     {
         WorkerId = id,
         Version = version,
-        Registration = status.Registration ?? throw new InvalidOperationException("a worker cannot be stored before it has registered"),
+        Registration = status.Registration ?? throw new InvalidOperationException("Cannot save a worker that has not registered."),
 
         // Draining first: it is a decision, while silence is found again after a restart.
         State = !status.Registered ? WorkerState.Offline

@@ -16,15 +16,17 @@ public static class PolicyCases
     // The requirements of a case without a moment of its own are judged on a Wednesday at noon.
     private static readonly DateTimeOffset UsualTime = new(2026, 1, 7, 12, 0, 0, TimeSpan.Zero);
 
-    private static readonly Shape Words = new ListShape("Words.", new WordShape("A word.", 20_000), 0, 200);
+    private static readonly Shape Words = new ListShape("A list of strings.", new WordShape("A string.", 20_000), 0, 200);
 
-    private static readonly MapShape Case = new("A case.",
+    private static readonly MapShape Case = new("A test case.",
         new FieldShape("command", new EitherShape(
             "The argument list, or the script for a step with shell: true.", Words, new TextShape("A script.", 20_000, Multiline: true)), true),
-        new FieldShape("verdicts", new ListShape("One expected verdict per column.", new ChoiceShape(
+        new FieldShape("verdicts", new ListShape("The expected policy decisions, one for each environment profile listed in "
+            + "columns.", new ChoiceShape(
             "The expected policy verdict.", "allow", "approval", "keys", "deny"), 4, 4), true),
         new FieldShape("rule", new TextShape("A rule that is expected to match.", 128)),
-        new FieldShape("approval", new TextShape("The expected approval quorum in profiles that require approval.", 500)),
+        new FieldShape("approval", new TextShape("The approvers that are expected to be required, such as 2 of sre. Applies to environment profiles "
+            + "that require approval.", 500)),
         new FieldShape("blast_radius", new ChoiceShape("The step's blast radius.", "low", "medium", "high")),
         new FieldShape("destructive", new BooleanShape("Whether the step is marked destructive.")),
         new FieldShape("irreversible", new BooleanShape("Whether the step is irreversible.")),
@@ -43,7 +45,8 @@ public static class PolicyCases
     private static readonly MapShape Table = new("Cases.",
         new FieldShape("version", new IntegerShape("The file format version.", 1, 1), true),
         new FieldShape("columns", new ListShape(
-            "The profiles that the verdicts apply to, in order.", new TextShape("A profile.", 64), 4, 4, Unique: true)),
+            "The environment profiles to test, in the same order as each test case's verdicts.", new TextShape(
+                "An environment profile.", 64), 4, 4, Unique: true)),
         new FieldShape("cases", new ListShape("The test cases.", Case, 0, 5000), true));
 
     /// <summary>Reads a table; null with the problems when anything in it is wrong.</summary>

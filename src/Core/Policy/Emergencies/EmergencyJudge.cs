@@ -64,7 +64,7 @@ public static class EmergencyJudge
         var record = change.Record?.Problem is { } problem
             ? $" The change record cannot be read: {problem}."
             : RequirementEvaluator.DescribeRecord(change);
-        return new(RuleId, $"Emergency {first.Id} in {data.Source}, line {first.Line}, no longer covers this run.{record}");
+        return new(RuleId, $"The emergency change rule {first.Id} ({data.Source}, line {first.Line}) no longer covers this run.{record}");
     }
 
     private static List<Emergency> ListRules(PolicyData data, ChangeRequest change) =>
@@ -88,6 +88,7 @@ public static class EmergencyJudge
         var isAboutHosts = rule.When.Facts.Any(f => f is ("hosts", _) or ("run", "hosts"));
         return $"Step {outside.Number} ({outside.Name}) does not meet the condition for an emergency change: {rule.When.Text} (emergency {rule.Id}, "
             + $"line {rule.Line} of {data.Source})."
-            + (isAboutHosts && !scope.IsOnHosts(outside, changes: true) ? " A condition about hosts covers only steps that act on those hosts." : "");
+            + (isAboutHosts && !scope.IsOnHosts(outside, changes: true) ? " If the condition refers to hosts, only steps that run on those "
+                + "hosts can meet it." : "");
     }
 }

@@ -52,7 +52,7 @@ public static class PlanCompiler
         problems.AddRange(PlanProblems.Of(request, [.. steps.Where(s => s.Planned.Omitted is null)], planner.ValueProblems, profile));
         if (planner.HasTooManyQuorums)
             problems.Add(Refusal.Of(ApiError.QuorumUnsatisfiable,
-                "The approval requirements for a step are too complex to combine into one quorum."));
+                "The approval requirements that apply to a step are too complex to combine into one approval rule."));
         var plan = Assemble(request, profile, mode, steps, problems);
         return new CompiledPlan(plan, [.. problems]) { Hosts = PlanFacts.Hosts(plan, request.Hosts) };
     }
@@ -79,7 +79,7 @@ public static class PlanCompiler
         if (gatePlanner.TooManyQuorums)
             problems.Add(
                 Refusal.Of(ApiError.QuorumUnsatisfiable,
-                    "The quorums of these steps are too complex to combine into one approval. Use the per_step approval mode.")
+                    "The approval rules of these steps are too complex to combine into one approval request. Use the per_step approval mode.")
             );
         var plan = new SessionPlan
         {

@@ -35,7 +35,8 @@ internal static class RequirementReader
             return null;
         if (deny is null == approval is null)
         {
-            problems.Add(map.Mark, path, "A requirement must have exactly one of approval (the required approvers) or deny (the reason for denial).");
+            problems.Add(map.Mark, path, "A requirement must set either 'approval' (the required approvers) or 'deny' (the reason for "
+                + "denial), but not both.");
             return null;
         }
 
@@ -49,7 +50,7 @@ internal static class RequirementReader
         if (approval is not null && !QuorumExpression.TryParse(approval, out quorum, out var malformed))
             problems.Add(map["approval"]!.Mark, path + ".approval", malformed);
         if (approval is not null && read.Has("except"))
-            problems.Add(map["except"]!.Mark, path + ".except", "except is only allowed together with deny.");
+            problems.Add(map["except"]!.Mark, path + ".except", "The 'except' field can only be used together with 'deny'.");
         var zone = TimeZoneInfo.Utc;
         if (read.Text("zone") is { } name && ZoneTime.Find(name, out var unknown) is var found)
         {

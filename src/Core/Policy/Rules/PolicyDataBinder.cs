@@ -86,7 +86,7 @@ internal static class PolicyDataBinder
                 problems.Add(
                     map.Mark,
                     $"rules[{i}]",
-                    "A rule requires at least one of programs, sql, opaque, accounts or targets."
+                    "A rule requires at least one of these fields: programs, sql, opaque, accounts or targets."
                 );
         }
 

@@ -8,20 +8,20 @@ namespace Cavra.Actors.Policy.Rules;
 /// <summary>Every field of <c>policies/data.yaml</c>.</summary>
 internal static class PolicyShapes
 {
-    private static readonly Shape Profiles = new ListShape("The profiles that this applies to. Default: all profiles.",
-        new ChoiceShape("A profile.", "prod-critical", "prod-standard", "staging-standard", "dev-flex"), 1, 4, Unique: true);
+    private static readonly Shape Profiles = new ListShape("The environment profiles that this entry applies to. Default: all profiles.",
+        new ChoiceShape("An environment profile.", "prod-critical", "prod-standard", "staging-standard", "dev-flex"), 1, 4, Unique: true);
 
-    private static readonly Shape Words = new ListShape("Words.", new WordShape("A word.", 256), 1, 500);
+    private static readonly Shape Words = new ListShape("A list of strings.", new WordShape("A string.", 256), 1, 500);
 
     private static readonly Shape Allow = new MapShape("An allow-list entry.",
         new FieldShape("programs", Words, true),
         new FieldShape("subcommands", Words),
-        new FieldShape("step_shell", new BooleanShape("Allow the program only as the shell of a step with shell: true.")),
+        new FieldShape("step_shell", new BooleanShape("Allow this program only as the interpreter for steps that set 'shell: true'.")),
         new FieldShape("services", Words),
         new FieldShape("accounts", Words),
         new FieldShape("targets", Words),
         new FieldShape("reads", new BooleanShape(
-            "Allow read-only use only. Hosts that the command connects to must be listed in the step's network field.")),
+            "Allow only read-only uses of the program. Hosts that the command connects to must be listed in the step's network field.")),
         new FieldShape("writes", Words),
         new FieldShape("profiles", Profiles));
 
@@ -63,18 +63,19 @@ internal static class PolicyShapes
         new FieldShape("deny", new TextShape("Denies the change and shows this text as the reason.", 300)),
         new FieldShape("reason", new TextShape("The reason that approval is required.", 300)),
         new FieldShape("reads", new BooleanShape("Whether the requirement also applies to read-only steps.")),
-        new FieldShape("except", new ChoiceShape("The exception that overrides the denial.", "break_glass")));
+        new FieldShape("except", new ChoiceShape("Set to break_glass to allow a denied change while break-glass access is active.", "break_glass")));
 
     private static readonly Shape Emergency = new MapShape("An emergency change that an on-call engineer can make without a second approver.",
         new FieldShape("id", new TextShape("A stable, unique ID.", 64, "^[a-z0-9][a-z0-9.-]*$", "lowercase letters, digits, dots and dashes"), true),
-        new FieldShape("on_call", new TextShape("The schedule for which the requester must be on call.", 64), true),
+        new FieldShape("on_call", new TextShape("The name of an on-call schedule. The requester must currently be on call in "
+            + "that schedule.", 64), true),
         new FieldShape(
             "when",
             new TextShape("The condition that every mutating step must meet.", CelExpression.MaxLength, Multiline: true),
             true),
         new FieldShape("hosts", new IntegerShape("The maximum number of hosts that the change can affect.", 0, 100), true));
 
-    public static readonly MapShape Data = new("Command scopes and rules.",
+    public static readonly MapShape Data = new("A policy that defines which commands are allowed and which require approval.",
         new FieldShape("version", new IntegerShape("The file format version.", 1, 1), true),
         new FieldShape("trusted_folders", Words, true),
         new FieldShape("shell_builtins", Words, true),
@@ -82,8 +83,8 @@ internal static class PolicyShapes
         new FieldShape(
             "reading_asks_nobody",
             new ListShape(
-                "The prod profiles that do not require approval for steps proven to be read-only. Default: none.",
-                new ChoiceShape("A profile.", "prod-critical", "prod-standard"),
+                "The production environment profiles in which steps that Cavra verifies as read-only run without approval. Default: none.",
+                new ChoiceShape("An environment profile.", "prod-critical", "prod-standard"),
                 1,
                 2,
                 Unique: true
@@ -92,9 +93,9 @@ internal static class PolicyShapes
         new FieldShape(
             "blast_radius",
             new MapShape(
-                "The thresholds that set the minimum blast radius of a change.",
-                new FieldShape("medium", new IntegerShape("Hosts.", 2, 100_000), true),
-                new FieldShape("high", new IntegerShape("Hosts.", 2, 100_000), true),
+                "The number of affected hosts at which a change is rated as having a medium or high blast radius.",
+                new FieldShape("medium", new IntegerShape("The number of affected hosts at which this blast radius applies.", 2, 100_000), true),
+                new FieldShape("high", new IntegerShape("The number of affected hosts at which this blast radius applies.", 2, 100_000), true),
                 new FieldShape("profiles", Profiles),
                 new FieldShape("commands", new ListShape("Commands whose impact extends beyond the hosts they run on.", Reaching, 0, 100))
             )

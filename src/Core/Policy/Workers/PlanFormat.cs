@@ -41,7 +41,8 @@ public static class PlanFormat
             };
         return format == Current
             ? null
-            : $"worker version {registration.Version} verifies steps differently from this server; install the server's version on the worker";
+            : $"worker version {registration.Version} computes step digests differently from this server; install the same Cavra version on the "
+                + "worker as on the server";
     }
 
     private static string Compute()

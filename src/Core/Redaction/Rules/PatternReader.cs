@@ -48,7 +48,7 @@ internal sealed class PatternReader
             else if (c == ')' && from >= 0 && to < 0)
                 (to, _at) = (parts.Count, _at + 1);
             else if (c is '(' or ')' or '|')
-                throw Wrong("only one pair of parentheses is allowed, and alternatives are allowed only at the start");
+                throw Wrong("a pattern can have only one capture group, and alternatives (a|b) are allowed only at the start");
             else
                 Part(parts);
         }
@@ -76,7 +76,7 @@ internal sealed class PatternReader
         {
             var isLast = i == rule.Parts.Length - 1;
             if (rule.Parts[i].Max == RulePart.Open && !isLast)
-                throw new PatternException("only the last part may be open-ended; give the others an upper bound, e.g. {1,64}");
+                throw new PatternException("only the last quantifier in a pattern may be unbounded; give the others an upper bound, e.g. {1,64}");
             window += isLast ? Math.Max(1, rule.Parts[i].Min) : rule.Parts[i].Max;
         }
 
@@ -99,7 +99,7 @@ internal sealed class PatternReader
                 words[^1] += c == '\\' ? Escaped() : Plain(c);
         }
 
-        throw new PatternException("(?: is not closed");
+        throw new PatternException("a group that starts with '(?:' is not closed");
     }
 
     // A character with a quantifier belongs to the parts, not to the word.
@@ -162,7 +162,7 @@ internal sealed class PatternReader
         for (var isFirst = true; ; isFirst = false)
         {
             if (_at >= _pattern.Length)
-                throw new PatternException("[ is not closed");
+                throw new PatternException("a character class that starts with '[' is not closed");
             var c = _pattern[_at++];
             if (c == ']' && !isFirst)
                 break;

@@ -16,7 +16,7 @@ internal sealed class QuorumParser
         expression = null;
         if (string.IsNullOrWhiteSpace(text) || text.Length > QuorumExpression.MaxLength)
         {
-            problem = $"A quorum must have 1 to {QuorumExpression.MaxLength} characters, for example: 1 of sre and 1 of dba.";
+            problem = $"An approval rule must be 1 to {QuorumExpression.MaxLength} characters long. Example: 1 of sre and 1 of dba.";
             return false;
         }
 
@@ -25,7 +25,7 @@ internal sealed class QuorumParser
             var parser = new QuorumParser(Tokens(text));
             var alternatives = parser.ReadOr(0);
             if (parser._at < parser._tokens.Count)
-                throw new FormatException($"Unexpected {parser._tokens[parser._at]} in the quorum.");
+                throw new FormatException($"Unexpected {parser._tokens[parser._at]} in the approval rule.");
             expression = new QuorumExpression(Regular(parser._tokens), alternatives);
             problem = null;
             return true;
@@ -52,7 +52,8 @@ internal sealed class QuorumParser
         {
             var right = ReadPrimary(depth);
             if (alternatives.Length * right.Length > QuorumExpression.MaxAlternatives)
-                throw new FormatException($"The quorum has more than {QuorumExpression.MaxAlternatives} alternatives.");
+                throw new FormatException($"The approval rule is too complex: it can be met by more than {QuorumExpression.MaxAlternatives} "
+                    + "combinations of approver groups. Use fewer 'or' clauses.");
             alternatives = Bounded([.. alternatives.SelectMany(_ => right, (a, b) => Merge(a, b))]);
         }
 
@@ -66,12 +67,12 @@ internal sealed class QuorumParser
     private ImmutableArray<ImmutableArray<QuorumClause>> ReadPrimary(int depth)
     {
         if (depth > 16)
-            throw new FormatException("The quorum is nested too deeply.");
+            throw new FormatException("The approval rule has too many levels of nested parentheses.");
         if (Take("("))
         {
             var inner = ReadOr(depth + 1);
             if (!Take(")"))
-                throw new FormatException("A parenthesis in the quorum is not closed.");
+                throw new FormatException("The approval rule is missing a closing parenthesis.");
             return inner;
         }
 
@@ -96,12 +97,12 @@ internal sealed class QuorumParser
     private static ImmutableArray<ImmutableArray<QuorumClause>> Bounded(ImmutableArray<ImmutableArray<QuorumClause>> alternatives)
     {
         if (alternatives.Length > QuorumExpression.MaxAlternatives || alternatives.Any(a => a.Length > QuorumExpression.MaxClauses))
-            throw new FormatException("The quorum is too large.");
+            throw new FormatException("The approval rule is too complex. Use fewer 'and' and 'or' clauses.");
         return alternatives;
     }
 
     private string Next(string wanted) =>
-        _at < _tokens.Count ? _tokens[_at++] : throw new FormatException($"The quorum is incomplete: expected {wanted}.");
+        _at < _tokens.Count ? _tokens[_at++] : throw new FormatException($"The approval rule is incomplete: expected {wanted}.");
 
     private bool Take(string token)
     {

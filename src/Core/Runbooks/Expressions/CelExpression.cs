@@ -51,7 +51,7 @@ internal sealed partial class CelExpression
 
             if (tokens.Count(t => CelSyntax.Macros.Contains(t.Text)) > MostMacros)
             {
-                problem = $"A condition can iterate over at most {MostMacros} lists.";
+                problem = $"A condition can contain at most {MostMacros} list operations, such as all() or exists().";
                 return null;
             }
 

@@ -12,7 +12,7 @@ internal sealed partial class ValueDomain
     public static ValueDomain Boolean { get; } = new("true or false, without quotes", value => value is bool) { Values = [true, false] };
 
     /// <summary>Any text. Ordering it against a number is reported when the condition is evaluated.</summary>
-    public static ValueDomain Text { get; } = new("text; quote the value, or convert the name with int()", value => value is string)
+    public static ValueDomain Text { get; } = new("text; quote the value, or convert the field with int()", value => value is string)
     {
         IsValidBound = _ => true,
     };

@@ -50,7 +50,7 @@ public static class HostRules
         if (host.JumpHost is { } jump && !InventoryHost.IsName(jump)) yield return ("jump_host", "must be the name of an inventory host");
         if (host.JumpHost == host.Name) yield return ("jump_host", "must be a different host");
         if (host.KeyCredential is { } key && !Credential.IsId(key)) yield return ("key_credential", "must be a credential ID");
-        if (host is { LoginFrom: not null, Certificate: false }) yield return ("login_from", "requires certificate: true");
+        if (host is { LoginFrom: not null, Certificate: false }) yield return ("login_from", "can only be set when 'certificate' is true");
         if (host.LoginFrom is { } from && (from.Length > MaxLoginFrom || !from.Split(',').All(IsNetwork)))
             yield return ("login_from", "must be a comma-separated list of IP addresses or networks, such as 192.0.2.7,198.51.100.0/24");
         if (host.BecomeCredential is { } password && !Credential.IsId(password))

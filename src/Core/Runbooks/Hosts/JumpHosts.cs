@@ -19,7 +19,7 @@ public static class JumpHosts
                 return $"The jump hosts of {host.Name} form a cycle: {string.Join(" -> ", way)} -> {name}.";
             if (way.Count > Most) return $"Host {host.Name} is behind more than {Most} jump hosts.";
             if (!inventory.TryGetValue(name, out var next)) return $"The jump host {name} of {at.Name} is not in the inventory.";
-            if (next.MissingSince is not null) return $"The jump host {name} of {at.Name} is no longer listed by its source {next.Source}.";
+            if (next.MissingSince is not null) return $"The jump host {name} of {at.Name} is no longer listed by its inventory source {next.Source}.";
             // Logging in at a host is an action on it.
             if (next.Environment != host.Environment)
             {

@@ -83,7 +83,7 @@ internal sealed class SelectorScope(IReadOnlyDictionary<string, InventoryHost> i
         }
 
         if (host.Environment != environment) return $"Host {name} belongs to {host.Environment.WireName()}, but this run is in {_environment}.";
-        return host.MissingSince is null ? null : $"Host {name} is no longer listed by its source {host.Source}.";
+        return host.MissingSince is null ? null : $"Host {name} is no longer listed by its inventory source {host.Source}.";
     }
 
     // NearMiss compares with words as the schema spells them, in lower case with underscores, and takes the first of several that are equally near.

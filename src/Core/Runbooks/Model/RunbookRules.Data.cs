@@ -44,7 +44,7 @@ internal sealed partial class RunbookRules
             else if (name.Split('.') is ["steps", var id, var output] && _onHosts.Contains(id) && !StepCondition.Facts.Contains(output))
                 Add(
                     path + ".when",
-                    $"Step {id} produces {output} separately for each host, so a condition cannot use it. A condition can use steps.{id}.state."
+                    $"Step {id} produces {output} separately for each host, so a condition cannot use it. Use steps.{id}.state instead."
                 );
         }
     }
@@ -118,7 +118,8 @@ internal sealed partial class RunbookRules
             CheckRegex($"{path}.preview.ignore[{i}]", preview.Ignore[i]);
         if (step.Wave is { } wave && !step.Hosts.SequenceEqual(wave.Hosts))
             Add(path + ".preview",
-                "In a rolling update, only steps that run on its hosts can have a preview, because previews run once, before the first host.");
+                "In a rolling update, only steps that run on the hosts being updated can have a preview, because all previews run once, before the "
+                    + "first host is updated.");
         else if (StepTemplates.Needs(preview.Command).FirstOrDefault() is { } late)
             Add(path + ".preview", $"{late} is an output of an earlier step. A preview can use only inputs and values.");
     }

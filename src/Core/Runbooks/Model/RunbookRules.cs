@@ -28,7 +28,7 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
         _harmless = HarmlessInputs.Of(runbook.Declared());
         _lists = [.. runbook.Declared().Where(i => i.Type == InputType.List).Select(i => i.Name)];
         if (runbook.Match is { TicketPrefix: null, Service: null })
-            Add("match", "Specify ticket_prefix or service.");
+            Add("match", "The match section must specify ticket_prefix or service.");
         CheckInputs(runbook);
         CheckArguments(runbook);
         CheckTemplates("targets", new RawReader((RawMap)root).Texts("targets"));
@@ -107,7 +107,7 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
             if (step.Quorum is not null && !QuorumExpression.TryParse(step.Quorum, out _, out var problem))
                 Add(path + ".approval.quorum", problem);
             if (step.ActionBudget is not null && step.Targets.IsEmpty)
-                Add(path + ".action_budget", "action_budget requires targets.");
+                Add(path + ".action_budget", "A step with action_budget must also set targets.");
         }
     }
 
@@ -211,7 +211,7 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
         {
             var path = IsStored ? EnvironmentValue.StoredField : $"{EnvironmentValue.Field}.{value.Name[EnvironmentValue.Prefix.Length..]}";
             if (runbook.Inputs.Any(i => i.Name == value.Name))
-                Add(path, $"The input name {value.Name} conflicts with this value.");
+                Add(path, $"The input name {value.Name} conflicts with this entry under `values`. Rename one of them.");
             if (value.Problem(runbook.Environments) is { } problem)
                 Add(path, problem);
         }

@@ -62,7 +62,8 @@ internal static class StepFields
             (json, s) => json.List("credentials", s.Credentials, StepParts.WriteCredential)),
         new("expect", StepParts.Expect, StepParts.ReadExpect, StepParts.WriteExpect) { Shown = StepParts.ShownExpect },
         new("on_failure", new ChoiceShape(
-            "The action to take if the step fails. It cannot be less strict than the profile.", "rollback", "pause", "fail", "continue"),
+            "The action to take if the step fails. In prod, you can choose an action that is more cautious than the default, but not a less "
+                + "cautious one.", "rollback", "pause", "fail", "continue"),
             (s, read) => s.OnFailure = read.Choice<OnFailure>("on_failure"),
             (json, s) => json.Text("on_failure", s.OnFailure?.WireName())),
         new("approval", StepParts.Approval, (s, read) => s.Quorum = read.Map("approval")?.Text("quorum"), StepParts.WriteApproval),
@@ -71,7 +72,8 @@ internal static class StepFields
         StepField.Texts("network", new ListShape(
             "The network destinations that the step can connect to, as host:port.", new TextShape("host:port", 300), 0, 32, Unique: true),
             s => s.Network, (s, v) => s.Network = v) with { Decides = "the network destinations" },
-        StepField.Texts("targets", new ListShape("The resources that the step acts on, such as host:db-1. Used for locks and action budgets.",
+        StepField.Texts("targets", new ListShape("The resources that the step acts on, such as host:db-1. Cavra uses them to lock resources against "
+            + "other runs and to rate-limit actions.",
             new TextShape("A target.", 256), 0, 32, Unique: true), s => s.Targets, (s, v) => s.Targets = v) with
         {
             IsShared = true,
@@ -146,7 +148,8 @@ internal static class StepFields
             Since = FormatLevel.Fourth,
             IsStoredOnly = true,
         },
-        new("answers", new ListShape("The answers to choose from. The selected answer is available as {{steps.ID.answer}}. Default: done.",
+        new("answers", new ListShape("The answers that the operator can choose from in a manual step. The selected answer is available as "
+            + "{{steps.ID.answer}}. Default: done.",
             new WordShape("An answer.", 100), 1, 20,
             Unique: true), (s, read) => s.Ask = s.Ask is { } ask ? ask with { Answers = read.Texts("answers") } : null,
             (json, s) => json.Texts("answers", s.Ask?.Answers ?? []))

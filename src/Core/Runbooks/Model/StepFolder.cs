@@ -14,10 +14,10 @@ public sealed record StepFolder(string Path, long Size = 0, string? Sha256 = nul
     public const string Field = "folder";
 
     private static readonly Shape Text = new TextShape("A folder path relative to the runbook.", 180, "^[^/~]",
-        "a path relative to the runbook, such as playbooks");
+        "a path relative to the runbook, such as 'playbooks'");
 
     internal static readonly Shape Shape = new EitherShape(
-        "For connector: ansible, the folder that contains the playbooks, such as playbooks. It is relative to the runbook and saved with it.",
+        "For Ansible steps, the path of the folder that contains the playbooks, relative to the runbook file. The folder is saved with the runbook.",
         new MapShape("A stored folder.",
             new FieldShape("path", Text, true),
             new FieldShape("size", new IntegerShape("The archive size in bytes.", 0, InputFile.MaxBytes), true),

@@ -62,7 +62,8 @@ internal static class StepParts
     public static readonly TextShape Account = new("The user to run as on the hosts, such as root. Default: the login user.",
         HostRules.MaxUser, "^[A-Za-z0-9_][A-Za-z0-9._+@-]*$", "a user name");
 
-    public static readonly TextShape Answerer = new("The group or role that can answer. Default: anyone who can operate the run.", 128);
+    public static readonly TextShape Answerer = new("The group or role that can complete this manual step. Default: anyone who "
+        + "can operate the run.", 128);
 
     public static readonly Shape Rollback = new MapShape("How to roll back the step.",
         new FieldShape("command", Command, true),
@@ -163,7 +164,8 @@ internal static class StepParts
             new FieldShape("id", CredentialId, true),
             new FieldShape("env", new TextShape(
                 "The environment variable that contains the credential in the step.", 128, "^[A-Za-z_][A-Za-z0-9_]*$", "a variable name")),
-            new FieldShape("ttl", new DurationShape("The lease duration. Maximum: 5m.", TimeSpan.FromSeconds(1), StepCredential.MaxTtl))));
+            new FieldShape("ttl", new DurationShape(
+                "How long the step's lease on the credential is valid. Maximum: 5m.", TimeSpan.FromSeconds(1), StepCredential.MaxTtl))));
 
     public static StepCredential? ReadCredential(RawNode node) => node switch
     {
@@ -235,7 +237,7 @@ internal static class StepParts
         new ListShape("Names.", HostSelector, 1, 1000, Unique: true), HostSelector);
 
     public static readonly Shape Inventory = new EitherShape(
-        "For connector: ansible, additional hosts whose names, addresses and labels are visible to the playbooks, such as role=db.",
+        "For Ansible steps, a selector for additional hosts whose names, addresses and labels are visible to the playbooks, such as role=db.",
         new ListShape("Names.", HostSelector, 1, 1000, Unique: true), HostSelector);
 
     /// <summary>
@@ -251,9 +253,9 @@ internal static class StepParts
 
     public static readonly Shape Rollout = new MapShape("How the step is rolled out across its hosts.",
         new FieldShape("at_once", new ShareShape("The maximum number of hosts to run on in parallel. Default: 1.")),
-        new FieldShape("stop_after", new ShareShape("The number of host failures that stops the step from starting on more hosts. Default: 1.")),
+        new FieldShape("stop_after", new ShareShape("Stop starting the step on more hosts after this many hosts have failed. Default: 1.")),
         new FieldShape("canary", new IntegerShape(
-            "The number of hosts that run first and must succeed before the others start. Default: none.", 0, 1000)));
+            "The number of canary hosts. The step must succeed on these hosts before it starts on the others. Default: none.", 0, 1000)));
 
     public static RolloutRule? ReadRollout(RawReader read) => read.Map("rollout") is not { } rollout ? null : new(
         ReadShare(rollout, "at_once") ?? RolloutRule.Careful.AtOnce,
@@ -294,7 +296,7 @@ internal static class StepParts
 
     public static readonly Shape Output = new MapShape("A value taken from the step's standard output, or entered in a manual step.",
     [
-        new FieldShape("name", Name("The name to use in {{steps.ID.NAME}}."), true),
+        new FieldShape("name", Name("The output name. Later steps refer to it as {{steps.ID.NAME}}."), true),
         .. OfCommands,
         new FieldShape("pattern", new TextShape(
             "A regular expression that extracts the value (the first group, if there is one). In a manual step, the value must match it.", 1024)),

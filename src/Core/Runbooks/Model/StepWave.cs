@@ -37,7 +37,7 @@ public sealed record StepWave(string Key, string Name, ImmutableArray<string> Ho
     /// <summary>What the names of a host's values begin with.</summary>
     internal const string HostPrefix = "host.";
 
-    private static readonly Shape Text = new TextShape("Applies to the steps of a rolling update.", StoredShapes.MaxName);
+    private static readonly Shape Text = new TextShape("A setting of the rolling update that this step belongs to.", StoredShapes.MaxName);
 
     /// <summary>It in the normal form.</summary>
     internal static readonly Shape Stored = new MapShape("The rolling update that the step belongs to.",

@@ -46,12 +46,13 @@ internal sealed partial class PageDoubts
     {
         var words = before.Replace("*", "", StringComparison.Ordinal).Replace("_", "", StringComparison.Ordinal);
         if (Forbidden().Match(words) is { Success: true } never)
-            return $"the text says \"{never.Value}\" about this block; remove the block's language tag if it must not run, or reword the text";
+            return $"the text before this code block says \"{never.Value}\"; if the block must not run, remove its language tag; "
+                + "otherwise, reword the text";
         if (_headings.Find(h => Aside().IsMatch(h.Name)) is { Name: { } aside })
             return $"this block is under \"{aside}\"; remove its language tag if it is not a step";
         if (_headings.Find(h => _alternatives.Contains(h.Name)) is { Name: { } one })
-            return $"\"{one}\" and its sibling sections would all run; to let the operator choose one, add a parent heading that ends with a "
-                + "question mark";
+            return $"\"{one}\" and the other sections at the same level would all run; to let the operator choose one, add a parent "
+                + "heading that ends with a question mark";
         if (_entered is { } entered && !hasPlace && !(hasAccount && Account().IsMatch(entered)))
             return $"the target is unclear because an earlier block runs `{entered}`; add `# hosts:` or `# become:` at the top of this block";
         return null;

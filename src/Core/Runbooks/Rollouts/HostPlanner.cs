@@ -62,7 +62,7 @@ internal sealed class HostPlanner(IReadOnlyDictionary<string, InventoryHost> inv
         _known += known.Length;
         // Steps of a group stand in the plan once for each of its rounds.
         var problem = selection.Problem
-            ?? (_known > MostKnown ? $"the plan's steps would reference more than {MostKnown} hosts. Select fewer hosts, or increase at_once."
+            ?? (_known > MostKnown ? $"the steps in this run would refer to more than {MostKnown} hosts. Select fewer hosts, or increase at_once."
                 : null);
         if (problem is not null)
             Problems.TryAdd(step, "inventory: " + problem);

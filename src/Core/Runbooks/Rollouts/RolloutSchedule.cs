@@ -49,7 +49,7 @@ public sealed record RolloutSchedule
     public RolloutSchedule End(bool succeeded, bool stops = false)
     {
         if (Ended == Begun)
-            throw new InvalidOperationException("more hosts finished than were started");
+            throw new InvalidOperationException("Invalid rollout state: a host was reported as finished, but no host was running.");
         var failed = Failed + (succeeded ? 0 : 1);
         var isCanary = !succeeded && Ended < Rollout.Canary;
         return this with { Ended = Ended + 1, Failed = failed, IsStopped = IsStopped || stops || isCanary || failed >= Rollout.StopAfter };

@@ -77,9 +77,9 @@ internal sealed class WavePlanner(
             foreach (var host in hosts)
             {
                 if (Value(host, name) is not { Length: > 0 } value)
-                    return $"{host.Name} has no label {name[StepWave.HostPrefix.Length..]}, which {{{{{name}}}}} requires.";
+                    return $"{host.Name} has no label {name[StepWave.HostPrefix.Length..]}, which the template {{{{{name}}}}} requires.";
                 if (!value.All(c => char.IsAsciiLetterOrDigit(c) || "_@%+:,./-=".Contains(c, StringComparison.Ordinal)))
-                    return $"{{{{{name}}}}} of {host.Name} contains spaces or shell special characters.";
+                    return $"The value of {{{{{name}}}}} for {host.Name} contains spaces or shell special characters.";
             }
         }
 

@@ -40,7 +40,7 @@ internal static class RunbookShapes
             new EitherShape("One value for all environments, or one value per environment.", new MapShape(
                 "The value for each environment.", ByEnvironment), GivenValue),
             MaxInputs,
-            StepParts.Name("The name to use in {{values.NAME}}.")
+            StepParts.Name("The name of the value. Steps refer to it as {{values.NAME}}.")
         )
     );
 
@@ -69,7 +69,8 @@ internal static class RunbookShapes
             "the output of one step, as {{steps.ID.NAME}}"
         ),
         32,
-        StepParts.Name("The name to use in {{steps.ID.NAME}}, where ID is the step that includes this runbook.")
+        StepParts.Name("The output name. A runbook that includes this one refers to it as {{steps.ID.NAME}}, where ID is the "
+            + "ID of the including step.")
     );
 
     private static readonly FieldShape[] OwnFields = [.. StepFields.All.Where(f => !f.IsStoredOnly).Select(f => f.Schema), OpenPoints];
@@ -83,7 +84,7 @@ internal static class RunbookShapes
         new FieldShape(
             StepWave.Field,
             new ListShape(
-                "The steps of a rolling update. They run on one wave of hosts at a time. Use instead of 'command'.",
+                "The steps of a rolling update. They run on one batch (wave) of hosts at a time. Use instead of 'command'.",
                 new MapShape("A step of the rolling update.", [.. OwnFields.Where(f => f.Name is not ("ask" or "answers" or "by"))]),
                 1,
                 MaxSteps
@@ -106,7 +107,7 @@ internal static class RunbookShapes
     /// <summary>One input.</summary>
     public static readonly MapShape Input = new(
         "A runbook input.",
-        new FieldShape("name", StepParts.Name("The name to use in {{inputs.name}}."), true),
+        new FieldShape("name", StepParts.Name("The input name. Steps refer to it as {{inputs.name}}."), true),
         new FieldShape("type", new ChoiceShape(
             "The input type. Default: string.", "string", "integer", "number", "boolean", "hosts", "list", "file")),
         new FieldShape("required", new BooleanShape("Whether the input is required.")),
@@ -149,7 +150,7 @@ internal static class RunbookShapes
         new FieldShape("worker_requirements", new MapShape("The requirements that a worker must meet.",
             new FieldShape("capabilities", new ListShape(
                 "The capabilities that the worker must have.", new TextShape("A capability.", 64), 0, 32, Unique: true)),
-            new FieldShape("network_segment", new TextShape("The worker's network segment, or any.", 128)),
+            new FieldShape("network_segment", new TextShape("The network segment that the worker must be in, or 'any'.", 128)),
             new FieldShape("max_latency_ms", new IntegerShape("The maximum latency in milliseconds.", 1, 600_000)))),
         .. StepFields.All.Where(f => f.IsShared).Select(f => f.Schema),
         new FieldShape("prechecks", new ListShape("Checks that run before the main steps.", Step, 0, MaxSteps)),

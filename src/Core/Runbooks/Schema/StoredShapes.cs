@@ -33,7 +33,7 @@ internal static class StoredShapes
 
     private static readonly MapShape Value = new("A value that differs between environments.",
     [
-        new FieldShape("name", new TextShape("The input name that refers to the value.", MaxName), true),
+        new FieldShape("name", new TextShape("The name under which steps refer to this value.", MaxName), true),
         new FieldShape("type", new ChoiceShape("The value type.", "string", "integer", "boolean", "list"), true),
         .. RunbookShapes.ByEnvironment,
     ]);
@@ -41,7 +41,8 @@ internal static class StoredShapes
     private static readonly MapShape Use = new("An included runbook.",
         new FieldShape("runbook_id", Id, true),
         Version,
-        new FieldShape("through", new ListShape("The chain of runbooks that include it, outermost first.", Id, 1, 10)));
+        new FieldShape("through", new ListShape("The chain of parent runbooks through which this runbook is included, starting with the "
+            + "outermost.", Id, 1, 10)));
 
     /// <summary>The document.</summary>
     public static readonly MapShape Runbook = new("A stored runbook.",

@@ -13,15 +13,16 @@ internal static class ConnectorRules
         var problems = connector.Problems(step)
             .Concat(connector.NeedsHosts ? OfHosts(step, connector) : OfWorker(step)).Concat(OfFolder(step, connector));
         return step.Inventory.IsEmpty || connector.TakesAllHosts ? problems
-            : problems.Append(("inventory", "inventory requires connector: ansible."));
+            : problems.Append(("inventory", "The inventory field requires connector: ansible."));
     }
 
     private static IEnumerable<(string Field, string Message)> OfFolder(RunbookStep step, StepConnector connector)
     {
         if (connector.NeedsFolder && step.Folder is null)
-            yield return ("folder", $"A step with connector: {step.Connector} requires folder, the path to its files relative to the runbook.");
+            yield return ("folder", $"A step with connector: {step.Connector} requires the folder field, which is the path to its files "
+                + "relative to the runbook.");
         if (!connector.NeedsFolder && step.Folder is not null)
-            yield return ("folder", $"A step with connector: {step.Connector} does not support folder.");
+            yield return ("folder", $"A step with connector: {step.Connector} does not support the folder field.");
     }
 
     private static IEnumerable<(string Field, string Message)> OfHosts(RunbookStep step, StepConnector connector)

@@ -28,7 +28,7 @@ public static class StepAnswers
         if (answer is null || !choices.Contains(answer))
             errors["answer"] = [$"must be one of {string.Join(", ", choices)}."];
         foreach (var name in values.Keys.Where(n => question.Values.All(v => v.Name != n)))
-            errors["values." + name] = ["is not a value that this step asks for."];
+            errors["values." + name] = ["is not a field of this manual step."];
         var found = ImmutableArray.CreateBuilder<NamedValue>();
         found.Add(new(StepQuestion.AnswerOutput, answer ?? ""));
         foreach (var asked in question.Values)

@@ -100,7 +100,7 @@ internal sealed class RunbookComposer(Runbook outer, IUsableRunbooks usable, Rep
             report(path + ".use", $"{used.RunbookId} is not allowed to run in {string.Join(" or ", missing.Select(e => e.WireName()))}. Restrict "
                 + "this runbook's environments to match.");
         else if (_steps > RunbookShapes.MaxSteps)
-            report(path + ".use", $"Including {used.RunbookId} gives the runbook more than {RunbookShapes.MaxSteps} steps.");
+            report(path + ".use", $"Including {used.RunbookId} would exceed the limit of {RunbookShapes.MaxSteps} steps per runbook.");
         else if (_characters > RunbookLoader.MaxBytes)
             report(path + ".use", $"Including {used.RunbookId} makes the runbook too large. The maximum is {RunbookLoader.MaxBytes} bytes.");
         else

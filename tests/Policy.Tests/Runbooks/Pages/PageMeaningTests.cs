@@ -97,9 +97,10 @@ public sealed class PageMeaningTests
     public void CommandThatEndsByItself_IsAStep(string command) => Load($"```sh\n{command}\n```\n").Steps.ShouldHaveSingleItem().Ask.ShouldBeNull();
 
     [Theory]
-    [InlineData("**Never** run this on db hosts:\n\n```sh\nrm -rf /data\n```\n", "The text says \"Never run\" about this block")]
+    [InlineData("**Never** run this on db hosts:\n\n```sh\nrm -rf /data\n```\n", "The text before this code block says \"Never run\"")]
     [InlineData("Example of a bad command:\n\n```sh\nrm -rf /data\n```\n", "\"bad command\"")]
-    [InlineData("## Staging\n\n```sh\nls a\n```\n\n## Production\n\n```sh\nls b\n```\n", "\"Staging\" and its sibling sections would all run")]
+    [InlineData("## Staging\n\n```sh\nls a\n```\n\n## Production\n\n```sh\nls b\n```\n",
+        "\"Staging\" and the other sections at the same level would all run")]
     [InlineData("## Mend it\n\n### Option A: soft\n\n```sh\nls a\n```\n\n### Option B\n\n```sh\nls b\n```\n", "\"Option A: soft\"")]
     [InlineData("## Appendix: how to uninstall\n\n```sh\nls a\n```\n", "This block is under \"Appendix: how to uninstall\"")]
     [InlineData("```sh\nssh web-2\n```\n\n```sh\nls\n```\n", "The target is unclear because an earlier block runs `ssh web-2`")]

@@ -103,7 +103,7 @@ public sealed class RefusedUseTests
         var problem = RunbookLoader.Load("{runbook_id: rb-a, title: T, steps: [{name: A, use: rb-long}, {name: B, use: rb-long}]}", usable: _shelf)
             .Problems.ShouldHaveSingleItem();
 
-        (problem.Path, problem.Message).ShouldBe(("steps[1].use", "Including rb-long gives the runbook more than 200 steps."));
+        (problem.Path, problem.Message).ShouldBe(("steps[1].use", "Including rb-long would exceed the limit of 200 steps per runbook."));
     }
 
     [Fact]

@@ -9,17 +9,17 @@ public static class AckCodes
     public static ImmutableArray<AckCode> All { get; } =
     [
         new(ApiError.StaleAssignment, false,
-            "The assignment or attempt is no longer current. Drop the frame and stop all commands of that assignment."),
+            "The message refers to an outdated run assignment or step attempt. Discard the message and stop all commands for that assignment."),
         new(ApiError.MalformedFrame, false,
-            "The frame is invalid. `path` gives the location and `expected` describes a valid value. Drop the frame."),
+            "The message is invalid. `path` identifies the invalid field and `expected` describes a valid value. Discard the message."),
         new(ApiError.ValidationFailed, false,
-            "The frame does not match the run. For example, it names a host that the step does not target. Drop the frame."),
-        new(ApiError.NotFound, false, "The run was not found. Drop the frame."),
-        new(ApiError.OutOfOrder, true, "Earlier output is missing."),
+            "The message does not match the run. For example, it refers to a host that the step does not target. Discard the message."),
+        new(ApiError.NotFound, false, "The run was not found. Discard the message."),
+        new(ApiError.OutOfOrder, true, "The server has not received an earlier chunk of the step's output."),
         new(ApiError.Unavailable, true, "The server cannot reach its database."),
         new(ApiError.Overloaded, true, "The server is overloaded."),
         new(ApiError.RateLimited, true, "The worker exceeded its rate limit."),
-        new(ApiError.InternalError, true, "An internal error occurred while the server processed the frame."),
+        new(ApiError.InternalError, true, "An internal error occurred while the server was processing the message."),
     ];
 
     /// <summary>Whether nothing is wrong with the frame: all that is not acknowledged is to be sent again, in order, after a pause.</summary>

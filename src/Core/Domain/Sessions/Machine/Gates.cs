@@ -19,7 +19,7 @@ internal static class Gates
 
     private static readonly ImmutableArray<RuleHit> RetryRule =
     [
-        new("retry.approval", "a retry requires approval if the step is critical, is a two-key step, or has a blast radius of medium or higher"),
+        new("retry.approval", "a retry requires approval if the step is critical, needs two approvals, or has a blast radius of medium or higher"),
     ];
     private static readonly RuleHit AgainRule = new(
         "retry.asked-again", "the step is being retried, and the approval covered only the previous attempt");

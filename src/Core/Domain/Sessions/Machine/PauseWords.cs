@@ -46,7 +46,8 @@ internal static class PauseWords
         var rest = NotBegun(session, step);
         var running = step.Hosts.Where(h => HostOf(session, step, h.Name) is { State: StepState.Running }).Select(h => h.Name).ToList();
         if (run.Stop is null && rest.Count > 0 && !session.Placement.StopsBetweenHosts)
-            return new(reason, $"{session.Placement.Worker} cannot stop between hosts and will finish the step first, including on {Named(rest)}");
+            return new(reason, $"{session.Placement.Worker} cannot pause partway through a step's hosts, so the step will first finish on all "
+                + $"hosts, including {Named(rest)}");
         var ends = running.Count == 0 ? null
             : run.Stop is not null ? $"stopping on {Named(running)}" : Verb(running, "is finishing", "are finishing");
         return new(reason, string.Join("; ", new[] { ends, rest.Count == 0 ? null : $"{Named(rest)} will not start" }.OfType<string>()));

@@ -41,7 +41,7 @@ internal static class Redecided
             : new PolicyDecision
             {
                 Verdict = Verdict.Deny,
-                Reason = $"{hit.Reason} Start the run again when the window is open.",
+                Reason = $"{hit.Reason} Start the run again at a time when policy allows the change.",
                 Rules = [hit],
                 Revision = policy.Revision,
             };
@@ -63,7 +63,8 @@ internal static class Redecided
         fresh with
         {
             Verdict = Verdict.Deny,
-            Reason = $"With the values from earlier steps, the policy is stricter than when the run was planned: {fresh.Reason}",
+            Reason = "Policy was re-evaluated with the outputs of earlier steps, and the result is stricter than when the run was "
+                + $"planned: {fresh.Reason}",
         };
 
     /// <summary>The same for a step's rollback; its two approvals are those of the step.</summary>

@@ -79,7 +79,7 @@ internal static partial class SessionFold
             CredentialRevoked e => e.LeaseId is { } lease ? session with { OpenLeases = session.OpenLeases.Remove(lease) } : session,
             CertificateIssued => session,
             SessionCreated => throw new InvalidOperationException($"Run {session.Id} has already been created."),
-            _ => throw new InvalidOperationException($"no fold for {happened.Type}"),
+            _ => throw new InvalidOperationException($"Cannot apply the unsupported event type {happened.Type} to a run."),
         };
         return happened is MovingEvent { To: { } to } moving
             ? next with

@@ -49,7 +49,7 @@ internal static partial class SessionMachine
             BreakGlass = lookup.BreakGlass,
         };
         if (FirstChangeCheck.FindRecordDenial(policy, session.Plan, session.Plan.Steps[(number - 1)..], change) is not { } hit) return true;
-        var reason = $"{hit.Reason} Cavra rechecked this before the first change. Fix the problem, then start a new run.";
+        var reason = $"{hit.Reason} Cavra checked this again just before the first step that makes changes. Fix the problem, then start a new run.";
         DenyStep(turn, number, new() { Verdict = Verdict.Deny, Reason = reason, Rules = [hit], Revision = policy.Revision });
         return false;
     }
@@ -64,7 +64,7 @@ internal static partial class SessionMachine
             Step = number,
             To = SessionState.Executing,
             Verdict = step.Decision.Verdict,
-            Rules = [new("change.recheck", $"Rechecking change record {turn.Session.TicketId} before the first change.")],
+            Rules = [new("change.recheck", $"Checking change record {turn.Session.TicketId} again before the first step that makes changes.")],
             Revision = step.Decision.Revision,
             Digest = step.Digest,
             Attempt = turn.Session.Steps[number - 1].Attempt,

@@ -43,7 +43,7 @@ internal static partial class SessionMachine
         if (frame.ChunkType is not ("stdout" or "stderr" or "status" or "hosts"))
             return SessionTurn.Refuse(ApiError.ValidationFailed, "chunk_type must be stdout, stderr, status or hosts", stored);
         if (StepHostFold.Stranger(turn.Session.Plan.Steps[frame.StepNumber - 1], frame) is { } stranger)
-            return SessionTurn.Refuse(ApiError.ValidationFailed, $"step {frame.StepNumber} has no host {stranger}", stored);
+            return SessionTurn.Refuse(ApiError.ValidationFailed, $"step {frame.StepNumber} does not run on host {stranger}", stored);
         EnsureStarted(turn);
         if (frame.ChunkType == "hosts")
             TellHosts(turn, turn.Session.Run!.Key, frame.StreamSeq, frame.Hosts.IsDefault ? [] : frame.Hosts);
@@ -88,7 +88,7 @@ internal static partial class SessionMachine
         if (frame.LastStreamSeq > run.LastStreamSeq)
             return SessionTurn.Refuse(ApiError.OutOfOrder, $"output chunk {run.LastStreamSeq + 1} is missing", run.LastStreamSeq);
         if (StepHostFold.Stranger(turn.Session.Plan.Steps[frame.StepNumber - 1], frame.Hosts) is { } stranger)
-            return SessionTurn.Refuse(ApiError.ValidationFailed, $"step {frame.StepNumber} has no host {stranger}", run.LastStreamSeq);
+            return SessionTurn.Refuse(ApiError.ValidationFailed, $"step {frame.StepNumber} does not run on host {stranger}", run.LastStreamSeq);
         EnsureStarted(turn);
         if (!frame.Hosts.IsDefaultOrEmpty)
             TellHosts(turn, run.Key, run.LastStreamSeq + 1, frame.Hosts);

@@ -130,7 +130,7 @@ internal static partial class SessionMachine
                 Outcome = StepOutcome.NotRun,
                 Reason = StepReason.PolicyDenied,
                 Detail = (DeniedRollback(turn, number) ?? turn.Session.Plan.Steps[number - 1].RollbackDecision)?.Reason
-                    ?? "this rollback has no policy decision",
+                    ?? "this rollback has not been evaluated against the policy",
             }
         );
         turn.Emit(

@@ -107,7 +107,7 @@ internal static partial class SessionMachine
         (Paused, TimePassed) => QuestionTime(turn),
         (WaitingForApproval, TimePassed) => SessionTurn.NoOp("not_due"),
 
-        _ => throw new UnreachableException($"no rule for {input.GetType().Name} in {session.State}"),
+        _ => throw new UnreachableException($"The input {input.GetType().Name} is not supported while the run is in the {session.State} state."),
     };
 
     private static Decision Create(CreateSession create, DecisionContext decisionContext)

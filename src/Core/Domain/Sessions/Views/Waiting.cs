@@ -58,7 +58,7 @@ internal static class Waiting
             ? $"locked targets: {string.Join(", ", SessionTargets.Of(session.Plan))}"
             : string.Join(", ", locks.Select(l => $"target {l.Target}, locked by run {l.HeldBySession}")),
         _ when session.Placement.Kind == PlacementKind.Seeking => session.Placement.NextTryAt > now
-            ? "the retry delay after a failed assignment"
+            ? "the next attempt to assign a worker (the previous attempt failed)"
             : Gates.ApprovedWorker(session) is { } approved ? $"a matching worker (the step must be approved again if it runs on a worker other than {approved})"
             : "a matching worker",
         _ when session.Placement.Kind == PlacementKind.Offered =>

@@ -60,7 +60,7 @@ internal sealed class CodeWalk(IReadOnlyList<TemplatePlace> places, InputFlow? f
 
     private void Program(ShellWord program, IReadOnlyList<ShellWord> arguments)
     {
-        const string Problem = "{0} would select the program to run. Use a fixed program name, with a separate step for each program";
+        const string Problem = "the value of {0} would select the program to run. Use a fixed program name, with a separate step for each program";
         Refuse([program], Problem);
         RefusePositional(program, Problem);
         // A function that runs "$@" is given a program's name first and data behind it.
@@ -90,7 +90,7 @@ internal sealed class CodeWalk(IReadOnlyList<TemplatePlace> places, InputFlow? f
         foreach (var code in read.Code)
             Code(code, row, program, arguments);
         if (read.File is { Text: "" or [>= TemplateMark.First and <= TemplateMark.Last, ..] } file)
-            Refuse([file], $"{{0}} would determine which file {program} runs. Prefix it with the file's directory");
+            Refuse([file], $"{{0}} would determine which file {program} runs. Put a fixed directory path in front of it");
         if (_flow is not null && read.ReadsInput)
             Input(row, program);
         foreach (var operand in read.Operands.Where(o => o.Text is [>= TemplateMark.First and <= TemplateMark.Last, ..]))

@@ -37,7 +37,7 @@ internal static class InputPlaces
         places.ForEach(p => p.IsHarmless = (isHarmless ?? None)(p.Name));
         if (places.Count <= InputMarks.Most)
             return places.Count > 0;
-        places.ForEach(p => p.Refuse($"a command can have at most {InputMarks.Most} templates"));
+        places.ForEach(p => p.Refuse($"a command can have at most {InputMarks.Most} template placeholders"));
         return false;
     }
 }

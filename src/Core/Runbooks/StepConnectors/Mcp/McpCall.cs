@@ -45,7 +45,7 @@ public sealed record McpCall(Uri Address, string Tool, string Definition, string
                     + "tools ADDRESS`.";
         var json = options.GetValueOrDefault("--json", "{}");
         if (problem is null && !IsObject(json))
-            problem = "--json is not a JSON object.";
+            problem = "The value of --json is not a JSON object.";
         return problem is not null ? null : new McpCall(new Uri(words[0]), words[1], definition, json, options.GetValueOrDefault("--token"))
         {
             Authority = options.GetValueOrDefault(ServiceConnector.AuthorityOption),

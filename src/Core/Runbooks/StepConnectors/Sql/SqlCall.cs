@@ -101,7 +101,7 @@ public sealed partial record SqlCall
 
     /// <summary>MySQL commits by itself at most statements that change no rows, so only those are allowed there that it can take back.</summary>
     private static string? DryProblem(string statement, bool isPostgres) =>
-        isPostgres && EndIn(statement) is { } word ? $"{word} would end the transaction that {DryOption} rolls back."
+        isPostgres && EndIn(statement) is { } word ? $"{word} would end the transaction that {DryOption} needs to roll back. Remove the statement."
         : !isPostgres && !OfRows().IsMatch(statement)
             ? $"On MySQL and MariaDB, {DryOption} supports only single statements that read or change rows. Other statements cannot be rolled back."
         : null;
