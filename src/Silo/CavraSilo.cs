@@ -1,21 +1,16 @@
 using System.Diagnostics.Metrics;
 using Cavra.Actors.Application.Clock;
-using Cavra.Actors.Application.Hosts;
 using Cavra.Actors.Application.SampleData;
 using Cavra.Actors.Application.Sessions;
 using Cavra.Actors.Application.Workers;
-using Cavra.Actors.Assurance;
-using Cavra.Actors.ChangeRecords;
 using Cavra.Actors.Domain.Journal;
 using Cavra.Actors.Evidence.Anchors;
 using Cavra.Actors.Grains.Operations;
 using Cavra.Actors.Grains.Runbooks;
-using Cavra.Actors.OnCall;
 using Cavra.Actors.Operations;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
 using Cavra.Actors.Queries;
-using Cavra.Actors.Redaction;
 using Cavra.Actors.Registries;
 using Cavra.Actors.Silo.Accounts;
 using Cavra.Actors.Silo.Assurance;
@@ -23,6 +18,7 @@ using Cavra.Actors.Silo.ChangeRecords;
 using Cavra.Actors.Silo.Demo;
 using Cavra.Actors.Silo.Evidence;
 using Cavra.Actors.Silo.Hooks;
+using Cavra.Actors.Silo.Hosting;
 using Cavra.Actors.Silo.Hosts;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Notifications;
@@ -71,20 +67,8 @@ public static class CavraSilo
         services.AddSingleton(settings.FeatureFlags);
         services.AddSingleton(new SiloPlace(dataDirectory));
         services.TryAddSingleton(s => new WallClock(s.GetRequiredService<TimeProvider>()));
-        services.AddSingleton(s =>
-            PolicyDataSource.Open(
-                settings.PolicyData,
-                s.GetRequiredService<TimeProvider>(),
-                PolicyChangeLog.To(s.GetRequiredService<ILoggerFactory>()),
-                data => PolicyChangeLog.LogWarnings(s.GetRequiredService<ILoggerFactory>().CreateLogger("Policy"), data, data.Source)
-            )
-        );
-        if (settings.Opa is { } opa)
-            services.AddSingleton<IPolicyJudge>(s => new OpaJudge(
-                opa,
-                s.GetRequiredService<TimeProvider>(),
-                s.GetRequiredService<ILogger<OpaJudge>>()
-            ));
+        services.AddHttpClientDefaults();
+        services.AddPolicyEvaluation(settings);
         if (opened is null)
             services.AddSingleton<SiloStorage>();
         else
@@ -96,53 +80,23 @@ public static class CavraSilo
         services.AddHosted<IClusterFormat, ClusterFormat>();
         // A worker asks the grains: it has no directories, and no key that signs evidence.
         if (settings.Cluster.Role == ClusterRole.Worker) return services.AddGrains(settings);
-        services.AddHosted<IOnCallSchedules, OnCallSchedules>();
-        services.AddSingleton<IChangeRecords, ChangeRecordReader>();
+        services.AddOnCall(settings);
+        services.AddChangeRecords(settings);
         services.AddSingleton<IPlanThreads, PlanThreads>();
         services.AddHosted<ISubjectDirectory, SubjectDirectory>();
         services.AddDirectory(s => s.Credentials);
-        services.AddDirectory(s => s.Hosts);
-        services.AddSingleton<HostEditor>();
+        services.AddHostInventory();
         services.AddSingleton(s => s.GetRequiredService<SiloStorage>().Secrets.Evidence);
         services.AddEvidenceSigner(configuration);
         services.AddHosted<ICheckpoints, Checkpoints>();
         services.AddGrains(settings);
-        services.AddSingleton(new PublicAddress(settings.Notifications.PublicUrl));
-        services.AddSingleton<IAssuranceConnectors>(s => new AssuranceConnectors(
-            settings.Notifications,
-            s.GetRequiredService<PublicAddress>(),
-            () => settings.Notifications.Installation(s.GetRequiredService<INotificationStore>()),
-            s.GetRequiredService<TimeProvider>(),
-            s.GetRequiredService<WallClock>(),
-            s.GetRequiredService<NoticeRedaction>()
-        ));
-        services.TryAddSingleton(RedactionRules.BuiltIn);
-        services.AddSingleton<NoticeRedaction>();
-        services.AddSingleton(settings.Assurance);
+        services.AddNotifications(settings.Notifications).AddAssurance(settings);
         services.AddAccounts(settings).AddSchedules(settings).AddHooks(settings).AddRetention(settings).AddSources(settings);
         services.AddTransient<SessionStarter>();
         // A client of other silos leaves to them what must happen once.
         if (settings.Cluster.Role == ClusterRole.Client) return services;
         services.AddHostedService<RecoveryStarter>();
-        services.AddHostedService(s => new HostSources(
-            settings.HostSources,
-            s.GetRequiredService<HostEditor>(),
-            s.GetRequiredService<TimeProvider>(),
-            s.GetRequiredService<ILogger<HostSources>>()
-        ));
-        services.AddHostedService(s => new NotificationSender(
-            settings.Notifications,
-            s.GetRequiredService<INotificationStore>,
-            s.GetRequiredService<IApprovalStore>,
-            s.GetRequiredService<IApprovalReader>,
-            s.GetRequiredService<ISessionReader>,
-            s.GetRequiredService<PublicAddress>(),
-            s.GetRequiredService<NoticeRedaction>(),
-            s.GetRequiredService<TimeProvider>(),
-            s.GetRequiredService<WallClock>(),
-            s.GetRequiredService<ILogger<NotificationSender>>()
-        ));
-        return services;
+        return services.AddHostImports(settings).AddNotificationSender(settings.Notifications);
     }
 
     /// <summary>Begins to open the database; the host is put together meanwhile and waits for it where it needs it.</summary>

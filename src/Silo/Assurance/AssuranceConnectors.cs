@@ -1,6 +1,4 @@
-using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Assurance;
-using Cavra.Actors.Notifications.Egress;
 using Cavra.Actors.Notifications.Kinds;
 using Cavra.Actors.Notifications.Sending;
 using Cavra.Actors.Notifications.Settings;
@@ -12,7 +10,7 @@ namespace Cavra.Actors.Silo.Assurance;
 /// <summary>
 /// Connectors with <c>assurance: true</c>, each under its type. Several of one type are one provider: it has taken an event when all of them have.
 /// </summary>
-internal sealed class AssuranceConnectors : IAssuranceConnectors, IDisposable
+internal sealed class AssuranceConnectors : IAssuranceConnectors
 {
     private static readonly TimeSpan FirstWait = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(1);
@@ -26,12 +24,12 @@ internal sealed class AssuranceConnectors : IAssuranceConnectors, IDisposable
 
     /// <param name="installation">By which receivers know the installation.</param>
     public AssuranceConnectors(
-        NotificationSettings settings, PublicAddress address, Func<Task<string>> installation, TimeProvider time, WallClock wall,
+        NotificationSettings settings, PublicAddress address, Func<Task<string>> installation, TimeProvider time, ConnectorClient client,
         NoticeRedaction redaction)
     {
         _connectors = [.. settings.Connectors.Where(c => c is { Enabled: true, Assurance: true })];
         Providers = [.. AssuranceNames.Providers.Where(p => _connectors.Any(c => c.Type == p))];
-        _client = new ConnectorClient(new EgressGuard(settings.AllowPrivate), IAssuranceConnectors.Bound, wall.Time);
+        _client = client;
         (_address, _installation, _time, _redaction) = (address, installation, time, redaction);
     }
 
@@ -44,8 +42,6 @@ internal sealed class AssuranceConnectors : IAssuranceConnectors, IDisposable
         var notice = new Notice(told.NoticeId, told.EventType, payload.RootElement, link + "/assurance") { Installation = await _installation() };
         return [.. await Task.WhenAll(providers.SelectMany(p => _connectors.Where(c => c.Type == p)).Select(c => Deliver(c, notice, order)))];
     }
-
-    public void Dispose() => _client.Dispose();
 
     /// <summary>Attempts until one succeeds. All of them share the bound: each has at most its part of what is left.</summary>
     private async Task<ProviderDelivery> Deliver(ConnectorSettings connector, Notice notice, DeliveryOrder order)

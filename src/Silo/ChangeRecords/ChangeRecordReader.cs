@@ -1,23 +1,22 @@
 using System.Collections.Concurrent;
 using Cavra.Actors.Application.Clock;
 using Cavra.Actors.ChangeRecords;
-using Cavra.Actors.Notifications.Egress;
 using Cavra.Actors.Notifications.Sending;
 using Cavra.Actors.Notifications.Settings;
 using Cavra.Actors.Silo.Settings;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Silo.ChangeRecords;
 
 /// <summary>
 /// Asks the connectors with <c>changes</c> for the record of a ticket. An answer is good for some seconds: a start looks several times.
 /// </summary>
-internal sealed class ChangeRecordReader(SiloSettings settings, WallClock clock) : IChangeRecords, IDisposable
+internal sealed class ChangeRecordReader(
+    SiloSettings settings, [FromKeyedServices(nameof(ChangeRecordReader))] ConnectorClient client, WallClock clock) : IChangeRecords
 {
     private const int MostKept = 1000;
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(10);
     private readonly ConcurrentDictionary<string, (DateTimeOffset At, ChangeAnswer Answer)> _known = new(StringComparer.Ordinal);
-    private readonly ConnectorClient _client = new(new EgressGuard(settings.Notifications.AllowPrivate), Longest, clock.Time);
     private readonly ImmutableArray<ConnectorSettings> _systems =
         [.. settings.Notifications.Connectors.Where(c => c is { Enabled: true, Changes: true })];
 
@@ -32,7 +31,7 @@ internal sealed class ChangeRecordReader(SiloSettings settings, WallClock clock)
     {
         if (_systems.IsEmpty) return new(null, "no connector has `changes` enabled");
         var now = clock.Time.GetUtcNow();
-        var answers = await Task.WhenAll(_systems.Select(s => _client.Change(s, ticket, CancellationToken.None)));
+        var answers = await Task.WhenAll(_systems.Select(s => client.Change(s, ticket, CancellationToken.None)));
         // A record that is there counts, also while another system is silent.
         var answer = answers.FirstOrDefault(a => a.Record is { Found: true }) ?? answers.FirstOrDefault(a => a.Record is null)
             ?? answers.FirstOrDefault(a => a.Record!.Obstacle is not null) ?? answers[0];
@@ -40,7 +39,4 @@ internal sealed class ChangeRecordReader(SiloSettings settings, WallClock clock)
         if (answer.Record is not null) _known[ticket] = (now, answer);
         return answer;
     }
-
-    /// <inheritdoc/>
-    public void Dispose() => _client.Dispose();
 }

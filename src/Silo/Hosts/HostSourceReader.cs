@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net.Http.Headers;
 using Cavra.Actors.Importers.Inventories;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Silo.Hosts;
 
@@ -8,15 +9,15 @@ namespace Cavra.Actors.Silo.Hosts;
 /// Fetches a source's file, bounded in size and time. There is no shell and no redirect, and a program gets nothing of this process' environment but
 /// the search path.
 /// </summary>
-internal sealed class HostSourceReader : IDisposable
+internal sealed class HostSourceReader(HttpClient http)
 {
     private const int MaxError = 300;
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(60);
-    private readonly HttpClient _http = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false })
-    {
-        Timeout = Longest,
-        MaxResponseContentBufferSize = HostFile.MaxBytes,
-    };
+
+    /// <summary>Registers the reader as a typed HTTP client.</summary>
+    public static void AddHttpClient(IServiceCollection services) => services
+        .AddHttpClient<HostSourceReader>(client => (client.Timeout, client.MaxResponseContentBufferSize) = (Longest, HostFile.MaxBytes))
+        .ConfigurePrimaryHttpMessageHandler(() => new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false });
 
     /// <summary>The file's bytes.</summary>
     /// <exception cref="HostSourceException">It could not be had.</exception>
@@ -38,16 +39,13 @@ internal sealed class HostSourceReader : IDisposable
         }
     }
 
-    /// <inheritdoc/>
-    public void Dispose() => _http.Dispose();
-
     private async Task<byte[]> Fetch(Uri url, string? tokenFile, CancellationToken cancellationToken)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, url);
         // Read each time: tokens are rotated in place.
         var token = tokenFile is null ? null : await File.ReadAllTextAsync(tokenFile, Encoding.UTF8, cancellationToken);
         if (token is not null) request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", token.Trim());
-        using var response = await _http.SendAsync(request, cancellationToken);
+        using var response = await http.SendAsync(request, cancellationToken);
         return response.IsSuccessStatusCode
             ? await response.Content.ReadAsByteArrayAsync(cancellationToken)
             : throw new HostSourceException($"the server returned HTTP {(int)response.StatusCode}");

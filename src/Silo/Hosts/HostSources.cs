@@ -10,24 +10,17 @@ namespace Cavra.Actors.Silo.Hosts;
 /// Imports the configured sources on their schedule, one after the other. After a failure the inventory stays as it is until the next time. Several
 /// silos may import the same source: an import that changes nothing stores nothing.
 /// </summary>
-internal sealed partial class HostSources(ImmutableArray<HostSource> sources, HostEditor editor, TimeProvider time, ILogger<HostSources> log)
+internal sealed partial class HostSources(
+    ImmutableArray<HostSource> sources, HostSourceReader reader, HostEditor editor, TimeProvider time, ILogger<HostSources> log)
     : BackgroundService
 {
-    private readonly HostSourceReader _reader = new();
-
-    public override void Dispose()
-    {
-        _reader.Dispose();
-        base.Dispose();
-    }
-
     /// <summary>Imports a source; whether it was taken.</summary>
     internal async Task<bool> Import(HostSource source, CancellationToken cancellationToken)
     {
         try
         {
             var environments = EnvironmentWords.Parse(source.EnvironmentMap);
-            var file = HostFileReader.Read(await _reader.Read(source, cancellationToken), source.Format, environments);
+            var file = HostFileReader.Read(await reader.Read(source, cancellationToken), source.Format, environments);
             var options = new HostImportOptions(source.Name)
             {
                 Environment = source.Environment,

@@ -1,6 +1,4 @@
-using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Domain.Journal;
-using Cavra.Actors.Notifications.Egress;
 using Cavra.Actors.Notifications.Kinds;
 using Cavra.Actors.Notifications.Sending;
 using Cavra.Actors.Notifications.Settings;
@@ -24,7 +22,7 @@ internal sealed partial class NotificationSender(
     PublicAddress address,
     NoticeRedaction redaction,
     TimeProvider time,
-    WallClock wall,
+    ConnectorClient client,
     ILogger<NotificationSender> log
 ) : BackgroundService
 {
@@ -61,14 +59,12 @@ internal sealed partial class NotificationSender(
             var link = await address.Known.WaitAsync(stoppingToken);
             var installation = await Installation(stoppingToken);
             await DeadLetterOrphans();
-            // Receivers hold the signature's time against their own clocks.
-            using var client = new ConnectorClient(new EgressGuard(settings.AllowPrivate), settings.Timeout, wall.Time);
             // Connectors with the same address of a kind that has a pace tell the same channel.
             var paces = settings.Told.ToLookup(c => Interval(c) > TimeSpan.Zero ? c.Url.AbsoluteUri : c.Name, StringComparer.Ordinal);
             await Task.WhenAll(paces.SelectMany(channel =>
             {
                 var pace = new DeliveryPace(Interval(channel.First()), time);
-                return channel.Select(c => Loop(c, client, pace, new(link, installation), stoppingToken));
+                return channel.Select(c => Loop(c, pace, new(link, installation), stoppingToken));
             }));
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
@@ -109,7 +105,6 @@ internal sealed partial class NotificationSender(
 
     private async Task Loop(
         ConnectorSettings connector,
-        ConnectorClient client,
         DeliveryPace pace,
         Teller teller,
         CancellationToken cancellationToken
@@ -127,7 +122,7 @@ internal sealed partial class NotificationSender(
                 var now = time.GetUtcNow();
                 var due = free > 0 ? await store().Claim(connector.Name, free, now, now + claimFor) : [];
                 if (free > 0) pace.Sent(due.Count);
-                foreach (var notification in due) under.Add(Deliver(connector, kind, client, pace, teller, notification, cancellationToken));
+                foreach (var notification in due) under.Add(Deliver(connector, kind, pace, teller, notification, cancellationToken));
                 if (due.Count == 0 && under.Count == 0) await Task.Delay(Idle, time, cancellationToken);
                 else if (under.Count >= settings.Concurrency) await Task.WhenAny(under);
                 else await Task.WhenAny([.. under, Task.Delay(Idle, time, cancellationToken)]);
@@ -142,12 +137,12 @@ internal sealed partial class NotificationSender(
     }
 
     private async Task Deliver(
-        ConnectorSettings connector, IConnectorKind kind, ConnectorClient client, DeliveryPace pace, Teller teller, DueNotification due,
+        ConnectorSettings connector, IConnectorKind kind, DeliveryPace pace, Teller teller, DueNotification due,
             CancellationToken cancellationToken)
     {
         try
         {
-            var outcome = await Attempt(connector, kind, client, teller, due, cancellationToken);
+            var outcome = await Attempt(connector, kind, teller, due, cancellationToken);
             await Note(connector, pace, due, outcome);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -164,7 +159,6 @@ internal sealed partial class NotificationSender(
     private async Task<DeliveryOutcome> Attempt(
         ConnectorSettings connector,
         IConnectorKind kind,
-        ConnectorClient client,
         Teller teller,
         DueNotification due,
         CancellationToken cancellationToken

@@ -2,7 +2,6 @@ using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Domain.OnCall;
 using Cavra.Actors.Identity;
-using Cavra.Actors.Notifications.Egress;
 using Cavra.Actors.OnCall;
 using Cavra.Actors.Silo.Lifetime;
 using Cavra.Actors.Silo.Settings;
@@ -17,11 +16,11 @@ namespace Cavra.Actors.Silo.OnCall;
 /// last known schedule in force, also over a restart, and says so.
 /// </summary>
 internal sealed partial class OnCallSchedules(
-    SiloSettings settings, SiloPlace place, WallClock clock, HostListening listening, IServiceProvider services, ILogger<OnCallSchedules> log)
+    SiloSettings settings, SiloPlace place, WallClock clock, HostListening listening, PagerDutySchedules pagerDuty, IServiceProvider services,
+    ILogger<OnCallSchedules> log)
     : RepeatedWork(TimeSpan.FromMinutes(1), clock.Time), IOnCallSchedules
 {
     private static readonly TimeSpan Ahead = TimeSpan.FromDays(7);
-    private readonly PagerDutySchedules _pagerDuty = new(new EgressGuard(settings.Notifications.AllowPrivate));
     private readonly LastKnownShifts _kept = new(Path.Combine(place.DataDirectory, "on-call"));
     private ImmutableArray<Known> _known = [];
     private DateTime _fileTime;
@@ -55,12 +54,6 @@ internal sealed partial class OnCallSchedules(
             }),
             .. FindMisspelled(tenant),
         ];
-    }
-
-    public override void Dispose()
-    {
-        _pagerDuty.Dispose();
-        base.Dispose();
     }
 
     public override async Task StartAsync(CancellationToken cancellationToken)
@@ -128,10 +121,10 @@ internal sealed partial class OnCallSchedules(
     private async Task<ImmutableArray<OnCallShift>> ReadPagerDutyAsync(Known known, DateTimeOffset now, CancellationToken cancellationToken)
     {
         var source = known.Source.PagerDuty!;
-        if (await _pagerDuty.ReadOnCallsAsync(source, now, now + Ahead, cancellationToken) is { IsEmpty: false } shifts) return shifts;
+        if (await pagerDuty.ReadOnCallsAsync(source, now, now + Ahead, cancellationToken) is { IsEmpty: false } shifts) return shifts;
         try
         {
-            return await _pagerDuty.ReadScheduleAsync(source, now, now + Ahead, cancellationToken);
+            return await pagerDuty.ReadScheduleAsync(source, now, now + Ahead, cancellationToken);
         }
         catch (OnCallException e)
         {

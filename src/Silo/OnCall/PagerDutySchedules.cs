@@ -2,30 +2,29 @@ using System.Net.Http.Headers;
 using Cavra.Actors.Domain.OnCall;
 using Cavra.Actors.Notifications.Egress;
 using Cavra.Actors.Wire;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Silo.OnCall;
 
 /// <summary>Reads shifts from PagerDuty's REST API, bounded in size, pages and time, without redirects.</summary>
-internal sealed class PagerDutySchedules : IDisposable
+internal sealed class PagerDutySchedules(HttpClient http)
 {
     private const int PageSize = 100;
     private const int MaxPages = 20;
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(20);
-    private readonly HttpClient _http;
 
-    public PagerDutySchedules(EgressGuard guard) => _http = new HttpClient(new SocketsHttpHandler
-    {
-        AllowAutoRedirect = false,
-        UseProxy = false,
-        UseCookies = false,
-        ActivityHeadersPropagator = null,
-        PooledConnectionLifetime = TimeSpan.FromMinutes(1),
-        ConnectCallback = (context, cancellation) => guard.Connect(context.DnsEndPoint, cancellation),
-    })
-    {
-        Timeout = Longest,
-        MaxResponseContentBufferSize = 4 << 20,
-    };
+    /// <summary>Registers the reader as a typed HTTP client that connects only through <paramref name="guard"/>.</summary>
+    public static void AddHttpClient(IServiceCollection services, EgressGuard guard) => services
+        .AddHttpClient<PagerDutySchedules>(client => (client.Timeout, client.MaxResponseContentBufferSize) = (Longest, 4 << 20))
+        .ConfigurePrimaryHttpMessageHandler(() => new SocketsHttpHandler
+        {
+            AllowAutoRedirect = false,
+            UseProxy = false,
+            UseCookies = false,
+            ActivityHeadersPropagator = null,
+            PooledConnectionLifetime = TimeSpan.FromMinutes(1),
+            ConnectCallback = (context, cancellation) => guard.Connect(context.DnsEndPoint, cancellation),
+        });
 
     /// <summary>Reads the shifts that escalation policies use (<c>GET /oncalls</c>). The result is empty if no policy uses the schedule.</summary>
     /// <exception cref="OnCallException">The request failed.</exception>
@@ -85,9 +84,6 @@ internal sealed class PagerDutySchedules : IDisposable
         }
     }
 
-    /// <inheritdoc/>
-    public void Dispose() => _http.Dispose();
-
     private static string FormatRange(DateTimeOffset since, DateTimeOffset until) =>
         $"since={Uri.EscapeDataString(WireTime.Text(since))}&until={Uri.EscapeDataString(WireTime.Text(until))}";
 
@@ -98,7 +94,7 @@ internal sealed class PagerDutySchedules : IDisposable
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(source.Url, path));
         request.Headers.Accept.Add(MediaTypeWithQualityHeaderValue.Parse("application/vnd.pagerduty+json;version=2"));
         request.Headers.TryAddWithoutValidation("Authorization", $"Token token={token}");
-        using var response = await _http.SendAsync(request, cancellationToken);
+        using var response = await http.SendAsync(request, cancellationToken);
         return response.IsSuccessStatusCode
             ? JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(cancellationToken))
             : throw new OnCallException($"PagerDuty returned HTTP {(int)response.StatusCode}");

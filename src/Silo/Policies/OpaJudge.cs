@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Net.Http.Headers;
 using Cavra.Actors.Policy;
 using Cavra.Actors.Policy.Rules;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Silo.Policies;
@@ -24,20 +25,21 @@ internal sealed partial class OpaJudge : IPolicyJudge, IDisposable
     private readonly ILogger<OpaJudge> _logger;
     private long _failures;
 
-    public OpaJudge(OpaSettings settings, TimeProvider time, ILogger<OpaJudge> logger)
-    {
-        (_address, _timeout, _time, _logger) = (new Uri(settings.Url, DecisionPath), settings.Timeout, time, logger);
-        // Redirects would lead the question elsewhere.
-        _http = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false, PooledConnectionLifetime = TimeSpan.FromMinutes(5) })
-        {
-            MaxResponseContentBufferSize = MaxAnswerBytes,
-            Timeout = Timeout.InfiniteTimeSpan,
-        };
-        if (settings.Token is { } token)
-            _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
-    }
+    public OpaJudge(HttpClient http, OpaSettings settings, TimeProvider time, ILogger<OpaJudge> logger) =>
+        (_http, _address, _timeout, _time, _logger) = (http, new Uri(settings.Url, DecisionPath), settings.Timeout, time, logger);
 
     public long Failures => Interlocked.Read(ref _failures);
+
+    /// <summary>Registers the HTTP client, which is named after this class.</summary>
+    public static void AddHttpClient(IServiceCollection services, OpaSettings settings) => services
+        .AddHttpClient(nameof(OpaJudge), client =>
+        {
+            (client.Timeout, client.MaxResponseContentBufferSize) = (Timeout.InfiniteTimeSpan, MaxAnswerBytes);
+            if (settings.Token is { } token) client.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
+        })
+        // A redirect would send the policy query to another server.
+        .ConfigurePrimaryHttpMessageHandler(() =>
+            new SocketsHttpHandler { AllowAutoRedirect = false, PooledConnectionLifetime = TimeSpan.FromMinutes(5) });
 
     public async Task<ImmutableArray<PolicyDecision>> Judge(ImmutableArray<PolicyQuestion> questions, CancellationToken cancellationToken)
     {

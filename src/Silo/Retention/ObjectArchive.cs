@@ -1,21 +1,22 @@
 using System.Net;
 using Cavra.Actors.Credentials.Aws;
 using Cavra.Actors.Retention;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Silo.Retention;
 
 /// <summary>Evidence in an S3-compatible store. The store itself compares what it received with the signed hash.</summary>
-internal sealed class ObjectArchive(ObjectStore store, TimeProvider time) : IEvidenceArchive, IDisposable
+internal sealed class ObjectArchive(HttpClient http, ObjectStore store, TimeProvider time) : IEvidenceArchive, IDisposable
 {
     private const string NoContent = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
-    // Redirected, a request would be sent to somebody whom nobody named.
-    private readonly HttpClient _client = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false })
-    {
-        Timeout = TimeSpan.FromMinutes(10),
-    };
-
     private string Root => $"s3://{store.Bucket}/{store.Prefix}";
+
+    /// <summary>Registers the HTTP client, which is named after this class.</summary>
+    public static void AddHttpClient(IServiceCollection services) => services
+        .AddHttpClient(nameof(ObjectArchive), client => client.Timeout = TimeSpan.FromMinutes(10))
+        // A redirect would send evidence to a server that is not configured.
+        .ConfigurePrimaryHttpMessageHandler(() => new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false });
 
     public string Locate(string name) => Root + name;
 
@@ -48,7 +49,7 @@ internal sealed class ObjectArchive(ObjectStore store, TimeProvider time) : IEvi
         using (answer) return answer.StatusCode == HttpStatusCode.NotFound ? null : throw Refused(answer, "could not retrieve");
     }
 
-    public void Dispose() => _client.Dispose();
+    public void Dispose() => http.Dispose();
 
     private async Task<HttpResponseMessage> Send(
         HttpMethod method, string location, string sha256, HttpContent? content, CancellationToken cancellationToken)
@@ -69,7 +70,7 @@ internal sealed class ObjectArchive(ObjectStore store, TimeProvider time) : IEvi
             var signature = new RequestSignature(store.KeyId, secret, store.Region, "s3");
             request.Headers.TryAddWithoutValidation("Authorization", signature.CreateHeader(method.Method, path, headers, sha256, now));
             foreach (var (name, value) in headers) request.Headers.TryAddWithoutValidation(name, value);
-            return await _client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
+            return await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
         }
         catch (Exception e) when (e is HttpRequestException or UnauthorizedAccessException
             || (e is TaskCanceledException && !cancellationToken.IsCancellationRequested))

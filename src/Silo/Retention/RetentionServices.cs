@@ -1,4 +1,5 @@
 using Cavra.Actors.Retention;
+using Cavra.Actors.Silo.Hosting;
 using Cavra.Actors.Silo.Settings;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -14,12 +15,14 @@ public static class RetentionServices
         .AddHostedService(s => s.GetRequiredService<RetentionSweeper>());
 
     /// <summary>Adds the rules and the archive.</summary>
-    internal static IServiceCollection AddRetention(this IServiceCollection services, SiloSettings settings) => services
-        .AddSingleton(settings.Retention.Rules)
-        .AddSingleton<IEvidenceArchive>(s => settings.Retention switch
+    internal static IServiceCollection AddRetention(this IServiceCollection services, SiloSettings settings)
+    {
+        ObjectArchive.AddHttpClient(services);
+        return services.AddSingleton(settings.Retention.Rules).AddSingleton<IEvidenceArchive>(s => settings.Retention switch
         {
-            { Store: { } store } => new ObjectArchive(store, s.GetRequiredService<TimeProvider>()),
+            { Store: { } store } => new ObjectArchive(s.CreateHttpClient(nameof(ObjectArchive)), store, s.GetRequiredService<TimeProvider>()),
             { Folder: { } folder } => new FolderArchive(folder),
             _ => new NoArchive(),
         });
+    }
 }

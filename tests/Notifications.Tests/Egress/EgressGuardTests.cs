@@ -58,7 +58,7 @@ public sealed class EgressGuardTests
     [InlineData("http://0:9/x")]
     public async Task D10_UrlToAnInnerAddress_IsRefusedAtConnectTime(string url)
     {
-        using var client = new ConnectorClient(new EgressGuard([]), TimeSpan.FromSeconds(5), TimeProvider.System);
+        using var client = TestConnectorClient.Create(new EgressGuard([]), TimeSpan.FromSeconds(5), TimeProvider.System);
         var outcome = await client.Send(Connector(url), new ConnectorRequest("{}"u8.ToArray(), []), default);
         outcome.Success.ShouldBeFalse();
         outcome.MayRetry.ShouldBeFalse();
@@ -90,7 +90,7 @@ public sealed class EgressGuardTests
 
         static async Task<DeliveryOutcome> Send(EgressGuard guard, int port)
         {
-            using var client = new ConnectorClient(guard, TimeSpan.FromSeconds(5), TimeProvider.System);
+            using var client = TestConnectorClient.Create(guard, TimeSpan.FromSeconds(5), TimeProvider.System);
             return await client.Send(Connector($"http://rebind.example:{port}/"), new ConnectorRequest("{}"u8.ToArray(), []), default);
         }
     }
@@ -101,7 +101,7 @@ public sealed class EgressGuardTests
         await using var inner = await StandInReceiver.Start();
         await using var outer = await StandInReceiver.Start();
         foreach (var status in new[] { 301, 302, 303, 307, 308 }) outer.Answer(status, ("Location", inner.Address + "/latest/meta-data/"));
-        using var client = new ConnectorClient(new EgressGuard([outer.Target]), TimeSpan.FromSeconds(5), TimeProvider.System);
+        using var client = TestConnectorClient.Create(new EgressGuard([outer.Target]), TimeSpan.FromSeconds(5), TimeProvider.System);
         for (var n = 0; n < 5; n++)
         {
             var outcome = await client.Send(Connector(outer.Address), new ConnectorRequest("{}"u8.ToArray(), []), default);

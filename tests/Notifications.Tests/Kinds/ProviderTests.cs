@@ -1,6 +1,5 @@
 using Cavra.Actors.Notifications.Egress;
 using Cavra.Actors.Notifications.Kinds;
-using Cavra.Actors.Notifications.Sending;
 using Cavra.Actors.Notifications.Settings;
 using Cavra.Actors.Testing.Receivers;
 
@@ -34,7 +33,7 @@ public sealed class ProviderTests
     public async Task Provider_TakesAlertsAndSessionEvents(string type)
     {
         await using var receiver = await StandInReceiver.Start();
-        using var client = new ConnectorClient(new EgressGuard([receiver.Target]), TimeSpan.FromSeconds(20), TimeProvider.System);
+        using var client = TestConnectorClient.Create(new EgressGuard([receiver.Target]), TimeSpan.FromSeconds(20), TimeProvider.System);
         var kind = ConnectorKinds.Find(type)!;
         var connector = new ConnectorSettings
         {

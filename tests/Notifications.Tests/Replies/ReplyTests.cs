@@ -90,7 +90,7 @@ public sealed class ReplyTests : IAsyncLifetime
         var application = new ClientCredentials(new(standIn.Urls.Single() + "/token"), "id", "secret", "api");
         var connector = Connector("servicenow") with { Token = null, Client = application };
         var guard = new EgressGuard([_systems.Target, application.TokenUrl.Authority]);
-        using var client = new ConnectorClient(guard, TimeSpan.FromSeconds(20), TimeProvider.System);
+        using var client = TestConnectorClient.Create(guard, TimeSpan.FromSeconds(20), TimeProvider.System);
         var request = connector.Kind.Render(connector, Notice("session.failed", "INC0010001", null))!;
 
         (await client.Change(connector, "CHG0030001", default)).Problem.ShouldBeNull();
@@ -116,7 +116,7 @@ public sealed class ReplyTests : IAsyncLifetime
 
     private async Task<DeliveryOutcome> Send(ConnectorSettings connector, string ticket, string? alert, bool isRepeat)
     {
-        using var client = new ConnectorClient(new EgressGuard([_systems.Target]), TimeSpan.FromSeconds(20), TimeProvider.System);
+        using var client = TestConnectorClient.Create(new EgressGuard([_systems.Target]), TimeSpan.FromSeconds(20), TimeProvider.System);
         return await client.Send(connector, connector.Kind.Render(connector, Notice("session.failed", ticket, alert))!, default, isRepeat: isRepeat);
     }
 

@@ -94,7 +94,8 @@ public sealed class AccessTokenTests : IAsyncLifetime
         _used.ShouldBeEmpty();
     }
 
-    private ConnectorClient Client() => new(new EgressGuard([new Uri(_app.Urls.Single()).Authority]), TimeSpan.FromSeconds(20), _time);
+    private ConnectorClient Client() =>
+        TestConnectorClient.Create(new EgressGuard([new Uri(_app.Urls.Single()).Authority]), TimeSpan.FromSeconds(20), _time);
 
     private Task<DeliveryOutcome> Send(ConnectorClient client, string secret = "planted-secret")
     {

@@ -38,7 +38,7 @@ public sealed class ConnectorClientTests
             await gone.Task.WaitAsync(context.RequestAborted);
             return 200;
         });
-        using var client = new ConnectorClient(new EgressGuard([receiver.Target]), TimeSpan.FromMilliseconds(300), TimeProvider.System);
+        using var client = TestConnectorClient.Create(new EgressGuard([receiver.Target]), TimeSpan.FromMilliseconds(300), TimeProvider.System);
         var outcome = await client.Send(Connector(receiver), new ConnectorRequest("{}"u8.ToArray(), []), default);
         gone.SetResult();
         (outcome.Success, outcome.MayRetry).ShouldBe((false, true));
@@ -99,7 +99,7 @@ public sealed class ConnectorClientTests
 
     private static async Task<DeliveryOutcome> Send(string target, ConnectorSettings connector, bool signed = false)
     {
-        using var client = new ConnectorClient(new EgressGuard([target]), TimeSpan.FromSeconds(10), TimeProvider.System);
+        using var client = TestConnectorClient.Create(new EgressGuard([target]), TimeSpan.FromSeconds(10), TimeProvider.System);
         return await client.Send(connector, new ConnectorRequest("""{"a":1}"""u8.ToArray(), [], signed), default);
     }
 }

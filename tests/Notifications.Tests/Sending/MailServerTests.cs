@@ -98,7 +98,7 @@ public sealed class MailServerTests
         MailServerStandIn server, ImmutableArray<string> to, bool tls = false, string? progress = null, ClientCredentials? application = null)
     {
         ImmutableArray<string> allowed = [$"127.0.0.1:{server.Port}", application?.TokenUrl.Authority ?? "127.0.0.1:1"];
-        using var client = new ConnectorClient(new EgressGuard(allowed), TimeSpan.FromSeconds(20), _time);
+        using var client = TestConnectorClient.Create(new EgressGuard(allowed), TimeSpan.FromSeconds(20), _time);
         var connector = new ConnectorSettings
         {
             Name = "mail",

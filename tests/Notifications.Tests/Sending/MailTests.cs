@@ -100,7 +100,7 @@ public sealed class MailTests
     [Fact]
     public async Task D10_MailServerOnAnInnerAddress_IsRefused()
     {
-        using var client = new ConnectorClient(new EgressGuard([]), TimeSpan.FromSeconds(5), TimeProvider.System);
+        using var client = TestConnectorClient.Create(new EgressGuard([]), TimeSpan.FromSeconds(5), TimeProvider.System);
         (await client.Send(Connector(25, "a@b", false), new ConnectorRequest([], []), default)).Error!.ShouldStartWith("egress refused");
     }
 
@@ -113,7 +113,7 @@ public sealed class MailTests
 
     private static async Task<DeliveryOutcome> Send(SmtpServer server, string to, string payload, bool tls = false, TimeSpan? timeout = null)
     {
-        using var client = new ConnectorClient(new EgressGuard([$"127.0.0.1:{server.Port}"]), timeout ?? TimeSpan.FromSeconds(20),
+        using var client = TestConnectorClient.Create(new EgressGuard([$"127.0.0.1:{server.Port}"]), timeout ?? TimeSpan.FromSeconds(20),
             TimeProvider.System);
         var connector = Connector(server.Port, to, tls);
         return await client.Send(

@@ -29,25 +29,14 @@ public sealed class ConnectorClient : IDisposable
     private readonly TimeSpan _timeout;
     private readonly TimeProvider _time;
 
+    /// <summary>Use <see cref="ConnectorClientServices.AddConnectorClient"/>, which applies the guard to the HTTP client.</summary>
     /// <param name="guard">Decides where connections may go.</param>
     /// <param name="timeout">Bound of one attempt, connection included.</param>
-    public ConnectorClient(EgressGuard guard, TimeSpan timeout, TimeProvider time)
+    internal ConnectorClient(HttpClient http, EgressGuard guard, TimeSpan timeout, TimeProvider time)
     {
         _timeout = timeout;
         _time = time;
-        _http = new HttpClient(new SocketsHttpHandler
-        {
-            AllowAutoRedirect = false,
-            UseProxy = false,
-            UseCookies = false,
-            ActivityHeadersPropagator = null,
-            // Names are judged anew now and then, also for endpoints that are busy all the time.
-            PooledConnectionLifetime = TimeSpan.FromMinutes(1),
-            ConnectTimeout = timeout,
-            MaxResponseHeadersLength = 32,
-            ConnectCallback = (context, cancellation) => guard.Connect(context.DnsEndPoint, cancellation),
-        })
-        { Timeout = Timeout.InfiniteTimeSpan };
+        _http = http;
         _tokens = new AccessTokens(_http, time);
         _mails = new MailDelivery(guard, _tokens, time);
     }

@@ -1,0 +1,17 @@
+using Cavra.Actors.ChangeRecords;
+using Cavra.Actors.Silo.Notifications;
+using Cavra.Actors.Silo.Settings;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cavra.Actors.Silo.ChangeRecords;
+
+/// <summary>Registers change record lookups.</summary>
+internal static class ChangeRecordServices
+{
+    private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>Adds the reader and its connector client.</summary>
+    public static IServiceCollection AddChangeRecords(this IServiceCollection services, SiloSettings settings) => services
+        .AddConnectorClient(nameof(ChangeRecordReader), settings.Notifications, LookupTimeout)
+        .AddSingleton<IChangeRecords, ChangeRecordReader>();
+}

@@ -1,0 +1,21 @@
+using Cavra.Actors.Application.Hosts;
+using Cavra.Actors.Silo.Registries;
+using Cavra.Actors.Silo.Settings;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cavra.Actors.Silo.Hosts;
+
+/// <summary>Registers the host inventory.</summary>
+internal static class HostInventoryServices
+{
+    /// <summary>Adds the directory of hosts and its editor.</summary>
+    public static IServiceCollection AddHostInventory(this IServiceCollection services) =>
+        services.AddDirectory(s => s.Hosts).AddSingleton<HostEditor>();
+
+    /// <summary>Adds the background service that imports the configured inventory sources.</summary>
+    public static IServiceCollection AddHostImports(this IServiceCollection services, SiloSettings settings)
+    {
+        HostSourceReader.AddHttpClient(services);
+        return services.AddHostedService(s => ActivatorUtilities.CreateInstance<HostSources>(s, settings.HostSources));
+    }
+}

@@ -1,0 +1,42 @@
+using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Notifications.Egress;
+using Cavra.Actors.Notifications.Sending;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Redaction;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
+
+namespace Cavra.Actors.Silo.Notifications;
+
+/// <summary>Registers notifications.</summary>
+internal static class NotificationServices
+{
+    /// <summary>Adds the services that render notifications.</summary>
+    public static IServiceCollection AddNotifications(this IServiceCollection services, NotificationSettings settings)
+    {
+        services.TryAddSingleton(RedactionRules.BuiltIn);
+        return services.AddSingleton(new PublicAddress(settings.PublicUrl)).AddSingleton<NoticeRedaction>();
+    }
+
+    /// <summary>Adds the background service that sends the outbox.</summary>
+    public static IServiceCollection AddNotificationSender(this IServiceCollection services, NotificationSettings settings) => services
+        .AddConnectorClient(nameof(NotificationSender), settings, settings.Timeout)
+        .AddHostedService(s => new NotificationSender(
+            settings,
+            s.GetRequiredService<INotificationStore>,
+            s.GetRequiredService<IApprovalStore>,
+            s.GetRequiredService<IApprovalReader>,
+            s.GetRequiredService<ISessionReader>,
+            s.GetRequiredService<PublicAddress>(),
+            s.GetRequiredService<NoticeRedaction>(),
+            s.GetRequiredService<TimeProvider>(),
+            s.GetRequiredKeyedService<ConnectorClient>(nameof(NotificationSender)),
+            s.GetRequiredService<ILogger<NotificationSender>>()));
+
+    /// <summary>Adds a keyed <see cref="ConnectorClient"/> that uses the configured egress rules and the wall clock.</summary>
+    public static IServiceCollection AddConnectorClient(
+        this IServiceCollection services, string name, NotificationSettings settings, TimeSpan timeout) =>
+        services.AddConnectorClient(name, new EgressGuard(settings.AllowPrivate), timeout, s => s.GetRequiredService<WallClock>().Time);
+}

@@ -1,0 +1,18 @@
+using Cavra.Actors.Notifications.Egress;
+using Cavra.Actors.OnCall;
+using Cavra.Actors.Silo.Registries;
+using Cavra.Actors.Silo.Settings;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cavra.Actors.Silo.OnCall;
+
+/// <summary>Registers on-call schedules.</summary>
+internal static class OnCallServices
+{
+    /// <summary>Adds the schedules and their PagerDuty client.</summary>
+    public static IServiceCollection AddOnCall(this IServiceCollection services, SiloSettings settings)
+    {
+        PagerDutySchedules.AddHttpClient(services, new EgressGuard(settings.Notifications.AllowPrivate));
+        return services.AddHosted<IOnCallSchedules, OnCallSchedules>();
+    }
+}

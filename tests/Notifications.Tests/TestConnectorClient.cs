@@ -1,0 +1,14 @@
+using Cavra.Actors.Notifications.Egress;
+using Cavra.Actors.Notifications.Sending;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cavra.Actors.Notifications.Tests;
+
+/// <summary>Creates connector clients through the same registration that the server uses.</summary>
+internal static class TestConnectorClient
+{
+    public static ConnectorClient Create(EgressGuard guard, TimeSpan timeout, TimeProvider time) => new ServiceCollection()
+        .AddConnectorClient("test", guard, timeout, _ => time)
+        .BuildServiceProvider()
+        .GetRequiredKeyedService<ConnectorClient>("test");
+}
