@@ -22,7 +22,7 @@ internal sealed class DashboardRoutes(SiloSettings settings, DashboardCookie coo
     {
         routes
             .MapGroup("/api/v1/admin")
-            .WithMetadata(Access.Admin)
+            .RequireAuthorization(AccessPolicies.Admin)
             .Post(
                 "/dashboard",
                 Open,
@@ -33,7 +33,7 @@ internal sealed class DashboardRoutes(SiloSettings settings, DashboardCookie coo
                 }
             );
         if (settings.Cluster.HasDashboard)
-            routes.MapOrleansDashboard(DashboardCookie.Place).WithMetadata(Access.Admin).AddEndpointFilter(Guard);
+            routes.MapOrleansDashboard(DashboardCookie.Place).RequireAuthorization(AccessPolicies.Admin).AddEndpointFilter(Guard);
     }
 
     private Task Open(HttpContext context)
@@ -44,7 +44,7 @@ internal sealed class DashboardRoutes(SiloSettings settings, DashboardCookie coo
                 ApiError.NotFound,
                 $"The Orleans dashboard is disabled. To enable it, set {SettingTable.Dashboard.Variable}=true on all servers."
             );
-        var end = cookie.Give(context, Caller.Of(context), Authenticator.Bearer(context.Request)!);
+        var end = cookie.Give(context, Caller.Of(context), TokenAuthenticationHandler.ReadBearerToken(context.Request)!);
         context.Response.Headers.CacheControl = "no-store";
         return Answer.Json(context, StatusCodes.Status200OK, json =>
         {

@@ -1,3 +1,4 @@
+using Cavra.Actors.ApiHost.Hosting.Health;
 using Cavra.Actors.Application.Credentials;
 using Cavra.Actors.Application.Hosts.Certificates;
 using Cavra.Actors.Application.Workers;
@@ -18,13 +19,8 @@ internal static class EngineHosting
     {
         services.AddCredentialLeases().AddLoginCertificates();
         services.AddSingleton<AgentClients>().AddSingleton<SessionFiles>().AddSingleton(DescribeHost).AddClusterWorker();
-        services.AddSingleton(s => new ReadinessProbe("worker", _ => CheckChannelAsync(s.GetRequiredService<ClusterWorker>())));
+        services.AddHealthChecks().AddReadinessCheck<WorkerHealthCheck>("worker");
         services.AddSingleton<IHostLifetime, DrainingLifetime>();
-    }
-
-    private static async Task CheckChannelAsync(ClusterWorker worker)
-    {
-        if (!await worker.HasChannelAsync()) throw new NotReadyException("the worker is not connected to the cluster");
     }
 
     private static EngineHost DescribeHost(IServiceProvider services)

@@ -2,11 +2,8 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.ConsolePages;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.SignIn;
-using Cavra.Actors.Application.Clock;
 using Cavra.Actors.Application.Workers;
 using Cavra.Actors.Installation.Keys;
-using Cavra.Actors.OnCall;
-using Cavra.Actors.Subjects;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Cavra.Actors.ApiHost.Hosting;
@@ -18,7 +15,7 @@ internal static class HostBuilding
     public static void AddApi(WebApplicationBuilder builder, ApiSettings settings, Func<LoadedCertificate> agentPort)
     {
         builder.WebHost.ConfigureKestrel(kestrel => Listen(kestrel, settings, agentPort));
-        AddIdentity(builder.Services, settings);
+        builder.Services.AddAccessControl(settings);
         builder.Services.AddSingleton(ConsoleFiles.Load(ConsoleFiles.Folder));
         builder.Services.AddConsoleSignIn(settings);
         builder.Services.AddRoutes();
@@ -35,35 +32,12 @@ internal static class HostBuilding
         app.UseMiddleware<ConsolePage>();
         app.UseWebSockets();
         app.UseRouting();
-        app.UseMiddleware<Gate>();
+        app.UseAccessControl();
         // Made first, because the routes need the database, which is being opened meanwhile.
         _ = app.Services.GetRequiredService<IGrainFactory>();
-        RouteMap.Map(app);
+        app.MapRoutes();
         // Nobody asks for it before the first worker comes, and its gauges are there from the start.
         _ = app.Services.GetRequiredService<IWorkerCertificateWatch>();
-    }
-
-    private static void AddIdentity(IServiceCollection services, ApiSettings settings)
-    {
-        // Tokens end by the wall clock, which their issuer set their end by, whatever deadlines are judged by.
-        services.AddSingleton(s => new KeyRing(settings.Jwks ?? settings.Data.Jwks, s.GetRequiredService<WallClock>().Time,
-            s.GetRequiredService<ILogger<KeyRing>>()));
-        services.AddSingleton(s => new TokenClaims(
-            settings.Issuer, settings.Audiences, settings.Claims, s.GetRequiredService<WallClock>().Time, settings.AgentClients));
-        services.AddSingleton<TokenReader>();
-        services.AddSingleton(s => new RequestBudgets(s.GetRequiredService<TimeProvider>(), settings.RateLimit, settings.RateBurst));
-        services.AddSingleton<EdgeAudit>();
-        services.AddHostedService(s => s.GetRequiredService<EdgeAudit>());
-        services.AddSingleton<AccountTokens>();
-        services.AddSingleton(s => new Authenticator(
-            s.GetRequiredService<TokenReader>(),
-            s.GetRequiredService<AccountTokens>(),
-            s.GetRequiredService<RequestBudgets>(),
-            s.GetRequiredService<ISubjectDirectory>(),
-            s.GetRequiredService<IOnCallSchedules>(),
-            s.GetRequiredService<WallClock>().Time,
-            s.GetRequiredService<ILogger<Authenticator>>()
-        ));
     }
 
     private static void Listen(KestrelServerOptions kestrel, ApiSettings settings, Func<LoadedCertificate> agentPort)

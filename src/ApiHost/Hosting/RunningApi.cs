@@ -13,11 +13,17 @@ namespace Cavra.Actors.ApiHost.Hosting;
 internal sealed partial class RunningApi : IAsyncDisposable
 {
     private readonly ServerHost _host;
+    private DevelopmentIssuer? _issuer;
+    private WorkerAuthorities? _authorities;
+    private CertificateFiles? _certificateFiles;
+    private DevFileRenewal? _devFileRenewal;
+    private DevFile? _dev;
+    private bool _isDisposed;
 
-    private RunningApi(ServerHost host, DevFile dev, ApiSettings settings) => (_host, Dev, Settings) = (host, dev, settings);
+    private RunningApi(ServerHost host, ApiSettings settings) => (_host, Settings) = (host, settings);
 
     /// <summary>Addresses and tokens.</summary>
-    public DevFile Dev { get; }
+    public DevFile Dev => _dev ?? throw new InvalidOperationException("The host has not started.");
 
     /// <summary>The settings in force.</summary>
     public ApiSettings Settings { get; }
@@ -30,15 +36,15 @@ internal sealed partial class RunningApi : IAsyncDisposable
     /// <param name="clock">Another clock than the system's, for tests.</param>
     public static async Task<RunningApi> Start(ApiSettings settings, IConfiguration configuration, TimeProvider? clock = null)
     {
-        var host = new ServerHost(settings, configuration, clock);
+        var api = new RunningApi(new ServerHost(settings, configuration, clock), settings);
         try
         {
-            var dev = settings.Role == ClusterRole.Worker ? await StartWorkerAsync(host, settings) : await StartApiAsync(host, settings);
-            return new RunningApi(host, dev, settings);
+            api._dev = settings.Role == ClusterRole.Worker ? await StartWorkerAsync(api._host, settings) : await api.StartApiAsync();
+            return api;
         }
         catch
         {
-            await host.DisposeAsync();
+            await api.DisposeAsync();
             throw;
         }
     }
@@ -51,13 +57,31 @@ internal sealed partial class RunningApi : IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public ValueTask DisposeAsync() => _host.DisposeAsync();
-
-    private static async Task<DevFile> StartApiAsync(ServerHost host, ApiSettings settings)
+    public async ValueTask DisposeAsync()
     {
-        var issuer = settings.IsDevelopment ? host.Own(DevelopmentIssuer.LoadOrCreate(settings.Data)) : null;
-        var authorities = settings.AgentTls is null ? host.Own(new WorkerAuthorities(settings)) : null;
-        var files = settings.AgentTls is { } tls ? host.Own(tls.Open()) : null;
+        if (Interlocked.Exchange(ref _isDisposed, true)) return;
+        try
+        {
+            await _host.StopAsync();
+        }
+        finally
+        {
+            // Reverse order of creation: the application uses the keys, and everything uses the logs.
+            if (_devFileRenewal is not null) await _devFileRenewal.DisposeAsync();
+            await _host.CloseAsync();
+            _certificateFiles?.Dispose();
+            _authorities?.Dispose();
+            _issuer?.Dispose();
+            await _host.DisposeAsync();
+        }
+    }
+
+    private async Task<DevFile> StartApiAsync()
+    {
+        var (host, settings) = (_host, Settings);
+        var issuer = _issuer = settings.IsDevelopment ? DevelopmentIssuer.LoadOrCreate(settings.Data) : null;
+        var authorities = _authorities = settings.AgentTls is null ? new WorkerAuthorities(settings) : null;
+        var files = _certificateFiles = settings.AgentTls?.Open();
         LoadedCertificate GetPortCertificate() => files?.Current ?? authorities!.Port;
 
         var builder = host.CreateBuilder(ApiProgram.ServiceName);
@@ -74,7 +98,7 @@ internal sealed partial class RunningApi : IAsyncDisposable
         host.Services.GetRequiredService<PublicAddress>().Set(api);
         DevFile WriteDevFile() => DevelopmentFiles.Write(settings, api, agent, database, issuer, host.Time.Wall, GetPortCertificate());
         var dev = WriteDevFile();
-        if (issuer is not null) host.Own(DevFileRenewal.Start(() => WriteDevFile(), host.Time.Wall));
+        if (issuer is not null) _devFileRenewal = DevFileRenewal.Start(() => WriteDevFile(), host.Time.Wall);
         var log = host.Loggers.CreateLogger<RunningApi>();
         var (apiUrl, agentUrl) = (host.GetListenUrl(Uri.UriSchemeHttp), host.GetListenUrl(Uri.UriSchemeHttps));
         Started(log, apiUrl, agentUrl, settings.Data.Root);

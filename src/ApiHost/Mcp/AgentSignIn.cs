@@ -1,6 +1,5 @@
 using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Wire;
 
@@ -23,7 +22,7 @@ internal sealed class AgentSignIn(ApiSettings settings)
     /// <summary>Maps the routes: the resource's own address, and the one that clients try where no answer named any.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var open = routes.MapGroup(WellKnown).WithMetadata(Access.Open);
+        var open = routes.MapGroup(WellKnown).AllowAnonymous();
         foreach (var place in new[] { "", Path })
             open.Get(place, Tell, new RouteDoc("Get the OAuth protected resource metadata for AI agent sign-in (RFC 9728)")
             {

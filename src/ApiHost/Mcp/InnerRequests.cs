@@ -3,6 +3,8 @@ using Cavra.Actors.ApiHost.Http;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Wire;
+using Microsoft.AspNetCore.Authentication;
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Cavra.Actors.ApiHost.Mcp;
@@ -11,7 +13,8 @@ namespace Cavra.Actors.ApiHost.Mcp;
 /// Requests of the HTTP API made within another request, for its caller: the same route, role, limits, audit and answer as over the network. So a
 /// tool can do nothing that its caller's token could not.
 /// </summary>
-internal sealed class InnerRequests(IHttpContextAccessor current, EndpointDataSource endpoints, AccountTokens accounts)
+internal sealed class InnerRequests(
+    IHttpContextAccessor current, EndpointDataSource endpoints, IAuthorizationPolicyProvider policies, IAuthorizationService authorization)
 {
     private readonly Lazy<Dictionary<string, RouteEndpoint>> _routes = new(() => Routes(endpoints));
 
@@ -28,7 +31,7 @@ internal sealed class InnerRequests(IHttpContextAccessor current, EndpointDataSo
         var outer = current.HttpContext ?? throw new InvalidOperationException("a tool was called outside of a request");
         var endpoint = _routes.Value[$"{method} {route}"];
         using var answer = new MemoryStream();
-        var inner = Context(outer, endpoint, answer);
+        var inner = Context(outer, await AuthenticateAsAgentAsync(outer), endpoint, answer);
         inner.Request.Method = method;
         Fill(inner, route, values);
         if (body is not null) Write(inner.Request, body);
@@ -45,38 +48,28 @@ internal sealed class InnerRequests(IHttpContextAccessor current, EndpointDataSo
         return new InnerAnswer(inner.Response.StatusCode, Encoding.UTF8.GetString(answer.ToArray()), inner.Response.Headers);
     }
 
-    private async Task Run(HttpContext inner, RouteEndpoint endpoint)
+    // The handler caches its result for the request, so the token is not validated or counted again.
+    private static async Task<Caller> AuthenticateAsAgentAsync(HttpContext outer)
     {
-        var actor = Caller.Of(inner).Actor;
-        var access = endpoint.Metadata.GetRequiredMetadata<Access>();
-        // A person's own token passed the gate as the person's.
-        if (accounts.StopOf(actor) is { } stopped)
-        {
-            await ProblemAnswer.Write(inner, stopped.Code, stopped.Problem);
-            return;
-        }
-
-        // Also with a person's token: the caller is an agent.
-        if (access.IsForPeople)
-        {
-            await ProblemAnswer.Write(inner, ApiError.PersonRequired,
-                "This action requires a person. An AI agent cannot perform it on a person's behalf.");
-            return;
-        }
-
-        if (access.Allows(actor))
-        {
-            await endpoint.RequestDelegate!(inner);
-            return;
-        }
-
-        await ProblemAnswer.Write(inner, ApiError.Forbidden, "This action requires one of these roles: " + string.Join(", ", access.AnyOf) + ".");
+        var result = await outer.AuthenticateAsync(TokenAuthenticationHandler.SchemeName);
+        return result.Principal?.FindCaller()?.ForAgent() ?? throw new InvalidOperationException("A tool was called without a valid token.");
     }
 
-    private static DefaultHttpContext Context(HttpContext outer, RouteEndpoint endpoint, Stream answer)
+    private async Task Run(HttpContext inner, RouteEndpoint endpoint)
+    {
+        var metadata = endpoint.Metadata;
+        var policy = await AuthorizationPolicy.CombineAsync(
+            policies, metadata.GetOrderedMetadata<IAuthorizeData>(), metadata.GetOrderedMetadata<AuthorizationPolicy>());
+        var result = await authorization.AuthorizeAsync(inner.User, inner, AuthorizationPolicy.Combine(policy!, AccessPolicies.ToolCall));
+        if (result.Succeeded) await endpoint.RequestDelegate!(inner);
+        else await ProblemAnswer.Write(inner, AccessDenial.ToRefusal(result.Failure));
+    }
+
+    private static DefaultHttpContext Context(HttpContext outer, Caller caller, RouteEndpoint endpoint, Stream answer)
     {
         var inner = new DefaultHttpContext { RequestServices = outer.RequestServices, RequestAborted = outer.RequestAborted };
-        inner.Features.Set(Caller.Of(outer).ForAgent());
+        inner.User = caller.ToPrincipal();
+        inner.Features.Set(caller);
         inner.Features.Set(RequestTrace.Of(outer));
         inner.Features.Set(outer.Features.Get<IHttpConnectionFeature>());
         inner.SetEndpoint(endpoint);

@@ -15,7 +15,7 @@ internal sealed class AgentRoutes(
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/agent").WithMetadata(Access.Agent);
+        var group = routes.MapGroup("/api/v1/agent").RequireAuthorization(AccessPolicies.Worker);
         group.Post(
             "/register",
             registrations.Register,
@@ -173,7 +173,7 @@ internal sealed class AgentRoutes(
         );
         routes
             .MapGroup("/ws/agents")
-            .WithMetadata(Access.Agent)
+            .RequireAuthorization(AccessPolicies.Worker)
             .Get(
                 "/{worker_id}",
                 sockets.Handle,

@@ -25,12 +25,15 @@ public sealed partial class ServerHost : IAsyncDisposable
 {
     private static readonly ImmutableArray<string> GrainCallSources = [ActivitySources.ApplicationGrainActivitySourceName];
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(60);
-    private readonly Stack<object> _owned = new();
     private readonly ServerSettings _settings;
     private readonly IConfiguration _configuration;
     private readonly ILogger _log;
+    private MetricRegistry? _metrics;
+    private SiloStorage? _storage;
     private WebApplication? _app;
     private bool _needsStop;
+    private bool _isClosed;
+    private bool _isDisposed;
 
     /// <summary>Creates the data directory and opens the logs.</summary>
     /// <param name="settings">The settings that were read from <paramref name="configuration"/>.</param>
@@ -41,7 +44,7 @@ public sealed partial class ServerHost : IAsyncDisposable
         (_settings, _configuration) = (settings, configuration);
         settings.Data.Create();
         PrivateFile.CreateFolder(settings.Data.Logs);
-        Loggers = Own(LogFiles.Open(settings, configuration));
+        Loggers = LogFiles.Open(settings, configuration);
         _log = Loggers.CreateLogger<ServerHost>();
         var wall = clock ?? (settings.ClockOffset == TimeSpan.Zero ? TimeProvider.System : new OffsetTimeProvider(settings.ClockOffset));
         Time = new SteadyTimeProvider(wall, step => ClockStepped(_log, step));
@@ -61,20 +64,12 @@ public sealed partial class ServerHost : IAsyncDisposable
 
     private WebApplication App => _app ?? throw new InvalidOperationException("The application has not been built.");
 
-    /// <summary>Takes ownership of a disposable resource. Resources are disposed in reverse order.</summary>
-    public T Own<T>(T resource)
-        where T : class
-    {
-        _owned.Push(resource);
-        return resource;
-    }
-
     /// <summary>Starts opening the database and returns a builder with the Orleans silo or client, the HTTP listener and the health checks.</summary>
     /// <param name="serviceName">The default service name in traces.</param>
     public WebApplicationBuilder CreateBuilder(string serviceName)
     {
-        var metrics = Own(new MetricRegistry());
-        var storage = Own(CavraSilo.OpenStorage(_configuration, _settings.Data.Root, _settings.Host, Time, Loggers, metrics.Meter));
+        var metrics = _metrics = new MetricRegistry();
+        var storage = _storage = CavraSilo.OpenStorage(_configuration, _settings.Data.Root, _settings.Host, Time, Loggers, metrics.Meter);
         var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
         builder.Configuration.Sources.Clear();
         builder.Configuration.AddConfiguration(_configuration);
@@ -89,13 +84,12 @@ public sealed partial class ServerHost : IAsyncDisposable
         services.AddTraceExport(serviceName, Environment.MachineName, SettingTable.GrainTraces.Value(_configuration) ? GrainCallSources : []);
         // Register before the caller's services: hosted services stop in reverse order, and the API writes to the database until it has stopped.
         services.AddCavraSilo(_configuration, _settings.Data.Root, storage);
-        services.AddHostReadiness();
-        services.AddSingleton<Readiness>().AddSingleton<HealthHandlers>();
+        services.AddServerHealthChecks();
         return builder;
     }
 
     /// <summary>Builds the application and takes ownership of it.</summary>
-    public WebApplication Build(WebApplicationBuilder builder) => _app = Own(builder.Build());
+    public WebApplication Build(WebApplicationBuilder builder) => _app = builder.Build();
 
     /// <summary>Starts the application. If that fails, stops the services that have already started.</summary>
     public async Task StartAsync()
@@ -148,21 +142,33 @@ public sealed partial class ServerHost : IAsyncDisposable
         _needsStop = false;
     }
 
+    /// <summary>Stops the application if it is still running.</summary>
+    public async Task StopAsync()
+    {
+        // A second stop would run the services' shutdown code against a closed database.
+        if (Interlocked.Exchange(ref _needsStop, false)) await App.StopAsync();
+    }
+
+    /// <summary>Disposes the stopped application, the database and the metrics, in that order. The logs stay open.</summary>
+    public async Task CloseAsync()
+    {
+        if (Interlocked.Exchange(ref _isClosed, true)) return;
+        if (_app is not null) await _app.DisposeAsync();
+        if (_storage is not null) await _storage.DisposeAsync();
+        _metrics?.Dispose();
+    }
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         try
         {
-            // A second stop would run the services' shutdown code against a closed database.
-            if (Interlocked.Exchange(ref _needsStop, false)) await App.StopAsync();
+            await StopAsync();
         }
         finally
         {
-            while (_owned.TryPop(out var resource))
-            {
-                if (resource is IAsyncDisposable disposable) await disposable.DisposeAsync();
-                else ((IDisposable)resource).Dispose();
-            }
+            await CloseAsync();
+            if (!Interlocked.Exchange(ref _isDisposed, true)) Loggers.Dispose();
         }
     }
 

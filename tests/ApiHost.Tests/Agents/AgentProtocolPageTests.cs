@@ -51,7 +51,7 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
         var details = new StringBuilder();
         foreach (var endpoint in fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>())
         {
-            if (!endpoint.Metadata.GetMetadata<Access>()!.IsAgent) continue;
+            if (!EndpointAccess.Describe(endpoint)!.IsWorker) continue;
             var doc = endpoint.Metadata.GetMetadata<RouteDoc>()!;
             var request = $"{endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods[0]} /{endpoint.RoutePattern.RawText!.Trim('/')}";
             text.Append($"| `{request}` | {doc.Summary} |\n");

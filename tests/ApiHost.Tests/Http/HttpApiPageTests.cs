@@ -112,17 +112,17 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
     /// <summary>The rest of a summary is for the OpenAPI document.</summary>
     private static string Beginning(string summary) => summary.Split(". ")[0].Split("; ")[0];
 
-    private static string Who(Access access)
+    private static string Who(EndpointAccess access)
     {
-        var roles = access.AnyOf.Length == Everybody ? "any" : string.Join(", ", access.AnyOf);
-        if (access.InEmergency is { } role) roles += $"; {role} during break-glass";
-        return access.IsForPeople ? $"{roles}; people only" : roles;
+        var roles = access.Roles.Length == Everybody ? "any" : string.Join(", ", access.Roles);
+        if (access.BreakGlassRole is { } role) roles += $"; {role} during break-glass";
+        return access.RequiresPerson ? $"{roles}; people only" : roles;
     }
 
-    private IEnumerable<(string Route, Access Access, RouteDoc Doc)> Routes() =>
+    private IEnumerable<(string Route, EndpointAccess Access, RouteDoc Doc)> Routes() =>
         from endpoint in fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
-        let access = endpoint.Metadata.GetMetadata<Access>()!
-        where access is { IsOpen: false, IsAgent: false }
+        let access = EndpointAccess.Describe(endpoint)!
+        where access is { IsAnonymous: false, IsWorker: false }
         from method in endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods
         let route = $"{method} /{endpoint.RoutePattern.RawText!.Trim('/')}"
         orderby route[(route.IndexOf(' ', StringComparison.Ordinal) + 1)..], method

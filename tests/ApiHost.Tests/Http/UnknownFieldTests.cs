@@ -58,7 +58,7 @@ public sealed class UnknownFieldTests(ApiFixture fixture)
 
     private IEnumerable<(string Route, string? Example)> Routes() =>
         from endpoint in fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
-        where endpoint.Metadata.GetMetadata<Access>() is { IsAgent: false }
+        where EndpointAccess.Describe(endpoint) is { IsWorker: false }
         let doc = endpoint.Metadata.GetMetadata<RouteDoc>()
         where doc is { Body: not null } && doc.BodyTypes.Contains("application/json")
         from method in endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods

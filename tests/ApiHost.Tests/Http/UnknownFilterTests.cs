@@ -34,7 +34,7 @@ public sealed class UnknownFilterTests(ApiFixture fixture)
     // Lists, dashboards, and whatever else says that it takes parameters.
     private IEnumerable<string> Paths(long session) =>
         from endpoint in fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
-        where endpoint.Metadata.GetMetadata<Access>() is { IsOpen: false, IsAgent: false }
+        where EndpointAccess.Describe(endpoint) is { IsAnonymous: false, IsWorker: false }
             && endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods.Contains("GET")
         let path = "/" + endpoint.RoutePattern.RawText!.Trim('/')
         where !path.Contains('{', StringComparison.Ordinal) || endpoint.Metadata.GetMetadata<RouteDoc>()!.Query.Length > 0

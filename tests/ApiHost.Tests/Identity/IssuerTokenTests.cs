@@ -137,7 +137,7 @@ public sealed class IssuerTokenTests : IAsyncLifetime
         var values = settings.Split('|', StringSplitOptions.RemoveEmptyEntries).Select(s => s.Split('=', 2)).ToDictionary(
             s => s[0], s => (string?)s[1]);
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(values).Build();
-        using var keys = new KeyRing(_issuer.Address + "/jwks", TimeProvider.System, NullLogger<KeyRing>.Instance);
+        using var keys = new KeyRing(_issuer.Address + "/jwks", new HttpClient(), TimeProvider.System, NullLogger<KeyRing>.Instance);
         await keys.Load(CancellationToken.None);
         var judge = new TokenClaims(_issuer.Address, [values.GetValueOrDefault("AUDIENCE") ?? "cavra"], ClaimSettings.Read(configuration),
             TimeProvider.System);

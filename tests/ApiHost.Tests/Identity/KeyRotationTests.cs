@@ -17,7 +17,7 @@ public sealed class KeyRotationTests : IAsyncLifetime, IDisposable
     public async ValueTask InitializeAsync()
     {
         _issuer = await IssuerStandIn.Start();
-        _keys = new KeyRing(_issuer.Address + "/jwks", _time, NullLogger<KeyRing>.Instance);
+        _keys = new KeyRing(_issuer.Address + "/jwks", new HttpClient(), _time, NullLogger<KeyRing>.Instance);
     }
 
     public void Dispose() => _keys.Dispose();
@@ -90,7 +90,7 @@ public sealed class KeyRotationTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task AnAddressThatHoldsNoKeys_StopsTheStart()
     {
-        using var keys = new KeyRing(_issuer.Address + "/wrong", _time, NullLogger<KeyRing>.Instance);
+        using var keys = new KeyRing(_issuer.Address + "/wrong", new HttpClient(), _time, NullLogger<KeyRing>.Instance);
         (await Should.ThrowAsync<InvalidOperationException>(() => keys.Load(CancellationToken.None))).Message.ShouldContain("CAVRA_JWKS");
     }
 

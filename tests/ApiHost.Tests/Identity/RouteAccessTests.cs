@@ -192,7 +192,7 @@ public sealed class RouteAccessTests(ApiFixture fixture)
     [Fact]
     public void D01_EveryRoute_HasItsAccess_AndIsTestedHere()
     {
-        foreach (var endpoint in Endpoints()) endpoint.Metadata.GetMetadata<Access>().ShouldNotBeNull(endpoint.DisplayName);
+        foreach (var endpoint in Endpoints()) EndpointAccess.Describe(endpoint).ShouldNotBeNull(endpoint.DisplayName);
         Guarded().Select(g => g.Route).ShouldBe(Bodies.Keys, ignoreOrder: true);
     }
 
@@ -207,7 +207,7 @@ public sealed class RouteAccessTests(ApiFixture fixture)
     {
         foreach (var (route, access) in Guarded())
         {
-            foreach (var role in Roles.All.Except(access.AnyOf))
+            foreach (var role in Roles.All.Except(access.Roles))
             {
                 var answer = await Call(fixture.Host.Token("d01", "d01", role), route, "1");
                 answer.Status.ShouldBe(403, $"{route} as {role}: {answer.Text}");
@@ -231,7 +231,7 @@ public sealed class RouteAccessTests(ApiFixture fixture)
                 route.Contains("/workers/", StringComparison.Ordinal) ? worker.Id
                 : route.Contains("/runbooks/", StringComparison.Ordinal) ? "rb-harmless"
                 : $"{session}";
-            foreach (var role in access.AnyOf)
+            foreach (var role in access.Roles)
             {
                 var token = fixture.Host.Token("d01", "another", role);
                 var foreign = await Call(token, route, theirs);
@@ -271,10 +271,10 @@ public sealed class RouteAccessTests(ApiFixture fixture)
         return fixture.Host.Client(token).Send(new HttpMethod(method), path, body);
     }
 
-    private IEnumerable<(string Route, Access Access)> Guarded() =>
+    private IEnumerable<(string Route, EndpointAccess Access)> Guarded() =>
         from endpoint in Endpoints()
-        let access = endpoint.Metadata.GetMetadata<Access>()!
-        where access is { IsOpen: false, IsAgent: false }
+        let access = EndpointAccess.Describe(endpoint)!
+        where access is { IsAnonymous: false, IsWorker: false }
         from method in endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods
         select ($"{method} /{endpoint.RoutePattern.RawText!.Trim('/')}", access);
 

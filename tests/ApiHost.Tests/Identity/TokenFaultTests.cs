@@ -22,7 +22,7 @@ public sealed class TokenFaultTests : IDisposable
     {
         var data = new DataDirectory(_folder);
         using var issuer = DevelopmentIssuer.LoadOrCreate(data);
-        using var keys = new KeyRing(data.Jwks, _time, NullLogger<KeyRing>.Instance);
+        using var keys = new KeyRing(data.Jwks, new HttpClient(), _time, NullLogger<KeyRing>.Instance);
         await keys.Load(CancellationToken.None);
         var reader = new TokenReader(keys, new TokenClaims(
             DevelopmentIssuer.DefaultIssuer, [DevelopmentIssuer.DefaultAudience], ClaimMap.Default, _time));

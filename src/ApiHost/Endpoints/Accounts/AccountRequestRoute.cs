@@ -19,7 +19,7 @@ internal sealed class AccountRequestRoute(IAccountRequests requests)
             new("account", "Filter by account name"), new("outcome",
                 "Filter by outcome: 'ok', or 'refused' for all other outcomes", Schema: Field.OneOf("ok, refused")), .. Field.Page,
         ],
-    }).WithMetadata(Access.Requests);
+    }).RequireAuthorization(AccessPolicies.Requests);
 
     private async Task List(HttpContext context)
     {

@@ -22,18 +22,14 @@ internal sealed class AccountRoutes(
 {
     private static readonly BodyDoc Reason = new("AccountReason", static body => ReasonIn(body));
 
-    /// <summary>What serves them.</summary>
-    public static void AddServices(IServiceCollection services) =>
-        services.AddSingleton<AccountRoutes>().AddSingleton<AccountTokenRoutes>().AddSingleton<EnvironmentScope>();
-
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         routes
             .Get("/api/v1/me", Me, new RouteDoc("Get the current caller, including a service account's permissions") { Answer = typeof(MeAnswer) })
-            .WithMetadata(Access.Read);
+            .RequireAuthorization(AccessPolicies.Read);
         tokens.Map(routes);
-        var group = routes.MapGroup("/api/v1/accounts").WithMetadata(Access.Read);
+        var group = routes.MapGroup("/api/v1/accounts").RequireAuthorization(AccessPolicies.Read);
         group.GuardVersions(async context => (await Find(context))?.Version);
         group.Get("", List, new RouteDoc("List service accounts, sorted by name") { Answer = typeof(Page<ServiceAccount>), Query = Field.Page });
         group.Get("/{id}", Show, new RouteDoc("Get a service account and its tokens. Token values are never returned") { Answer = typeof(ServiceAccount) });
@@ -49,13 +45,13 @@ internal sealed class AccountRoutes(
                     Codes = [ApiError.VersionConflict, ApiError.AccountsFull],
                 }
             )
-            .WithMetadata(Access.Admin);
+            .RequireAuthorization(AccessPolicies.Admin);
         group
             .Delete("/{id}", Remove, new RouteDoc("Delete a service account and its tokens") { Answer = typeof(ServiceAccount) })
-            .WithMetadata(Access.Admin);
+            .RequireAuthorization(AccessPolicies.Admin);
         group
             .Post("/{id}/enable", Enable, new RouteDoc("Enable a service account") { Answer = typeof(ServiceAccount) })
-            .WithMetadata(Access.Admin);
+            .RequireAuthorization(AccessPolicies.Admin);
         group
             .Post(
                 "/{id}/disable",
@@ -67,16 +63,16 @@ internal sealed class AccountRoutes(
                     BodyExample = """{"reason":"token seen in a public log"}""",
                 }
             )
-            .WithMetadata(Access.Admin);
+            .RequireAuthorization(AccessPolicies.Admin);
         group.Get("/agents", Agents, new RouteDoc("Check whether AI agents are stopped, and why") { Answer = typeof(AgentStopAnswer) });
         group.Post("/agents/stop", Stop, new RouteDoc("Block all requests from the tenant's AI agents. Their active runs continue")
         {
             Answer = typeof(AgentStopAnswer),
             Body = Reason,
             BodyExample = """{"reason":"agents restart the same service again and again"}""",
-        }).WithMetadata(Access.Admin);
+        }).RequireAuthorization(AccessPolicies.Admin);
         group.Post("/agents/resume", Resume, new RouteDoc("Allow requests from the tenant's AI agents again") { Answer = typeof(AgentStopAnswer) })
-            .WithMetadata(Access.Admin);
+            .RequireAuthorization(AccessPolicies.Admin);
     }
 
     private async Task Me(HttpContext context)

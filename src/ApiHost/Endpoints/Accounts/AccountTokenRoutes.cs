@@ -20,7 +20,7 @@ internal sealed class AccountTokenRoutes(AccountEditor editor, WallClock clock)
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/accounts/{id}/tokens").WithMetadata(Access.Admin);
+        var group = routes.MapGroup("/api/v1/accounts/{id}/tokens").RequireAuthorization(AccessPolicies.Admin);
         group.Post(
             "",
             Create,

@@ -18,8 +18,10 @@ internal sealed class Inbox(IApprovalReader reader, ISubjectDirectory directory,
     private const int MostHosts = 20;
 
     /// <summary>Maps the route.</summary>
-    public void Map(IEndpointRouteBuilder routes) =>
-        routes.MapGroup("/api/v1/approvals").WithMetadata(Access.Read).Get("", List, new RouteDoc("List approvals, sorted by time until they expire")
+    public void Map(IEndpointRouteBuilder routes) => routes
+        .MapGroup("/api/v1/approvals")
+        .RequireAuthorization(AccessPolicies.Read)
+        .Get("", List, new RouteDoc("List approvals, sorted by time until they expire")
         {
             Answer = typeof(Page<ApprovalItem>),
             Query =

@@ -23,32 +23,32 @@ internal sealed class AuditDeliveryRoutes(IGrainFactory grains, IAssuranceReader
             AnswerExample = AssuranceExamples.Exported,
             Codes = [ApiError.NotFound],
             BodyExample = """{"owner":"payments"}""",
-        }).WithMetadata(Access.Operator);
-        var group = routes.MapGroup(Base).WithMetadata(Access.Read);
+        }).RequireAuthorization(AccessPolicies.Operator);
+        var group = routes.MapGroup(Base).RequireAuthorization(AccessPolicies.Read);
         edge.Post(group, "", "AuditDeliveryRequest", Deliver, new("Export an audit package and deliver it to connectors")
         {
             AnswerExample = AssuranceExamples.Audited,
             Codes = [ApiError.NotFound],
             BodyExample = """{"delivery_provider":"splunk","cadence":"hourly"}""",
-        }).WithMetadata(Access.Operator);
+        }).RequireAuthorization(AccessPolicies.Operator);
         edge.Post(group, "/retry-plan", "RetryPlanRequest", PlanRetries, new("Create a retry plan for failed deliveries")
         {
             AnswerExample = AssuranceExamples.Planned,
             BodyExample = """{"retry_policy":{"max_retry_attempts":3}}""",
-        }).WithMetadata(Access.Operator);
+        }).RequireAuthorization(AccessPolicies.Operator);
         edge.Post(group, "/retry-plans/{id}/acknowledgements", "RetryAcknowledgementRequest", AcknowledgeRetry, new(
             "Record a decision about planned retries. No retries are sent")
         {
             AnswerExample = AssuranceExamples.Acknowledged,
             Codes = [ApiError.NotFound, ApiError.RetryPlanOutdated],
             BodyExample = """{"provider":"splunk","acknowledged_by":"release-manager","acknowledgement_state":"accepted"}""",
-        }).WithMetadata(Access.Acceptance);
+        }).RequireAuthorization(AccessPolicies.Acceptance);
         edge.Post(group, "/worker-run", "RetryWorkerRequest", Run, new(
             "Run the retry worker. By default, this is a dry run. A live run sends only the retries that were accepted")
         {
             AnswerExample = AssuranceExamples.Ran,
             BodyExample = """{"dry_run":true,"schedule":{"interval_minutes":30}}""",
-        }).WithMetadata(Access.Operator);
+        }).RequireAuthorization(AccessPolicies.Operator);
         group.Get(
             "/worker-runs",
             Runs,

@@ -19,7 +19,7 @@ internal sealed class DrillRoutes(IGrainFactory grains, IAssuranceReader reader,
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup(Base).WithMetadata(Access.Read);
+        var group = routes.MapGroup(Base).RequireAuthorization(AccessPolicies.Read);
         group.Get(
             "",
             List,
@@ -70,26 +70,26 @@ internal sealed class DrillRoutes(IGrainFactory grains, IAssuranceReader reader,
                     BodyExample = ScheduleExample,
                 }
             )
-            .WithMetadata(Access.Operator);
+            .RequireAuthorization(AccessPolicies.Operator);
         edge.Post(group, "/deliver", "DrillNotificationRequest", Deliver, new("Send notifications for a drill schedule")
         {
             AnswerExample = AssuranceExamples.Notified,
             Codes = [ApiError.NotFound],
             BodyExample = """{"schedule_id":"payments","provider":"all","retries":2}""",
-        }).WithMetadata(Access.Operator);
+        }).RequireAuthorization(AccessPolicies.Operator);
         edge.Post(group, "/{id}/acknowledgements", "AcknowledgementRequest", Acknowledge, new("Acknowledge a drill notification")
         {
             AnswerExample = AssuranceExamples.Acknowledged,
             Codes = [ApiError.NotFound],
             BodyExample = """{"provider":"slack","acknowledged_by":"release-manager"}""",
-        }).WithMetadata(Access.Operator);
+        }).RequireAuthorization(AccessPolicies.Operator);
         edge.Post(group, "/acknowledgements/bulk", "AcknowledgementsRequest", AcknowledgeAll, new(
             "Acknowledge multiple drill notifications atomically")
         {
             AnswerExample = AssuranceExamples.AllAcknowledged,
             Codes = [ApiError.NotFound],
             BodyExample = """{"acknowledged_by":"release-manager","routes":[{"schedule_id":"payments","provider":"slack"}]}""",
-        }).WithMetadata(Access.Operator);
+        }).RequireAuthorization(AccessPolicies.Operator);
     }
 
     /// <summary>The parameters of every list.</summary>

@@ -29,7 +29,7 @@ internal sealed class HandoffRoutes(IGrainFactory grains, IAssuranceReader reade
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/handoffs").WithMetadata(Access.Read);
+        var group = routes.MapGroup("/api/v1/handoffs").RequireAuthorization(AccessPolicies.Read);
         group.Get(
             "",
             List,
@@ -54,10 +54,10 @@ internal sealed class HandoffRoutes(IGrainFactory grains, IAssuranceReader reade
                     Idempotent = true,
                 }
             )
-            .WithMetadata(Access.Acceptance);
+            .RequireAuthorization(AccessPolicies.Acceptance);
         group
             .Delete("/{id}", End, new RouteDoc("End a handoff and stop its checks") { AnswerExample = Example, Codes = [ApiError.NotFound] })
-            .WithMetadata(Access.Operator);
+            .RequireAuthorization(AccessPolicies.Operator);
     }
 
     private async Task List(HttpContext context)

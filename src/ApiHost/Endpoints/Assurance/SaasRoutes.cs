@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
-using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Assurance;
 
@@ -12,7 +11,7 @@ internal static class SaasRoutes
     /// <summary>Maps the routes.</summary>
     public static void Map(IEndpointRouteBuilder routes)
     {
-        var open = routes.MapGroup("/saas").WithMetadata(Access.Open);
+        var open = routes.MapGroup("/saas").AllowAnonymous();
         open.Get(
             "/control-plane/contract",
             context => Answer(context, SaasContract.Description()),

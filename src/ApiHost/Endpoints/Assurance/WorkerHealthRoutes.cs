@@ -28,7 +28,7 @@ internal sealed class WorkerHealthRoutes(IGrainFactory grains, IAssuranceReader 
             new("expected_interval_minutes", ExpectedText, Schema: Field.Integer),
             new("stale_metadata_minutes", StaleText, Schema: Field.Integer),
         ];
-        var group = routes.MapGroup(AuditDeliveryRoutes.Base).WithMetadata(Access.Read);
+        var group = routes.MapGroup(AuditDeliveryRoutes.Base).RequireAuthorization(AccessPolicies.Read);
         group.Get(
             "/worker-health",
             Health,
@@ -67,14 +67,14 @@ internal sealed class WorkerHealthRoutes(IGrainFactory grains, IAssuranceReader 
         {
             AnswerExample = AssuranceExamples.Alerted,
             BodyExample = """{"provider":"all","suppression_window_minutes":60}""",
-        }).WithMetadata(Access.Operator);
+        }).RequireAuthorization(AccessPolicies.Operator);
         edge.Post(group, "/worker-health-alerts/{id}/acknowledgements", "HealthAcknowledgementRequest", Acknowledge, new(
             "Acknowledge a worker health alert")
         {
             AnswerExample = AssuranceExamples.Acknowledged,
             Codes = [ApiError.NotFound],
             BodyExample = """{"provider":"slack","acknowledged_by":"release-manager"}""",
-        }).WithMetadata(Access.Operator);
+        }).RequireAuthorization(AccessPolicies.Operator);
     }
 
     private Task Health(HttpContext context) =>

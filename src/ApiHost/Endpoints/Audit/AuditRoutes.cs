@@ -22,7 +22,7 @@ internal sealed class AuditRoutes(IAuditSearch log)
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/audit").WithMetadata(Access.Auditor);
+        var group = routes.MapGroup("/api/v1/audit").RequireAuthorization(AccessPolicies.Auditor);
         group.Get(
             "",
             List,

@@ -20,7 +20,7 @@ internal sealed class BreakGlassRoutes(
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/break-glass").WithMetadata(Access.Read);
+        var group = routes.MapGroup("/api/v1/break-glass").RequireAuthorization(AccessPolicies.Read);
         group.Get("", List, new RouteDoc("List break-glass requests, newest first") { Answer = typeof(Page<BreakGlassItem>), Query = Field.Page });
         group.Get("/{id}", Get, new RouteDoc("Get a break-glass request") { Answer = typeof(BreakGlassItem) });
         group
@@ -38,7 +38,7 @@ internal sealed class BreakGlassRoutes(
                     Idempotent = true,
                 }
             )
-            .WithMetadata(Access.Admin);
+            .RequireAuthorization(AccessPolicies.Admin);
         group
             .Post(
                 "/{id}/confirm",
@@ -53,7 +53,7 @@ internal sealed class BreakGlassRoutes(
                     Idempotent = true,
                 }
             )
-            .WithMetadata(Access.Admin);
+            .RequireAuthorization(AccessPolicies.Admin);
         group
             .Post(
                 "/{id}/review",
@@ -68,7 +68,7 @@ internal sealed class BreakGlassRoutes(
                     Idempotent = true,
                 }
             )
-            .WithMetadata(Access.Auditor);
+            .RequireAuthorization(AccessPolicies.Auditor);
     }
 
     private async Task List(HttpContext context)

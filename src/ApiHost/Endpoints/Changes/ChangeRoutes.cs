@@ -5,13 +5,15 @@ using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Wire;
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Changes;
 
 /// <summary><c>GET /api/v1/events</c>: what changed in the tenant, as server-sent events.</summary>
 internal sealed class ChangeRoutes(
-    ChangeReaders readers, Authenticator authenticator, EnvironmentScope scope, TimeProvider time, IHostApplicationLifetime lifetime)
+    ChangeReaders readers, TokenValidator tokens, IAuthorizationService authorization, EnvironmentScope scope, TimeProvider time,
+    IHostApplicationLifetime lifetime)
 {
     /// <summary>Type of the answer.</summary>
     public const string MediaType = "text/event-stream";
@@ -22,7 +24,7 @@ internal sealed class ChangeRoutes(
     private readonly Dictionary<(TenantId, string), int> _open = [];
 
     /// <summary>Maps the route.</summary>
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGroup("/api/v1/events").WithMetadata(Access.Read).Get(
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGroup("/api/v1/events").RequireAuthorization(AccessPolicies.Read).Get(
         "",
         Stream,
         new RouteDoc("Stream the tenant's changes as server-sent events. Each event identifies the objects that a client needs to reload")
@@ -55,12 +57,13 @@ internal sealed class ChangeRoutes(
         try
         {
             using var lease = await readers.JoinAsync(caller.Actor.Tenant);
-            using var watch = authenticator.Watch(caller);
+            using var watch = tokens.Watch(caller);
             using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping, watch.Refused);
             // Read before the answer begins, so that a database that is away is a 503.
             var isWhole = since > 0 && await lease.Resume(DateTimeOffset.FromUnixTimeMilliseconds(since), end.Token);
             Begin(context);
-            await new ChangeStream(context, authenticator, scope, time).Write(lease.Pending, caller.Expires, isReset: !isWhole, end.Token);
+            var stream = new ChangeStream(context, tokens, authorization, scope, time);
+            await stream.Write(lease.Pending, caller.Expires, isReset: !isWhole, end.Token);
         }
         catch (OperationCanceledException) when (context.Response.HasStarted)
         {

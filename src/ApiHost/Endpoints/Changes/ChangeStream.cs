@@ -2,6 +2,7 @@ using System.Buffers;
 using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Changes;
+using Microsoft.AspNetCore.Authorization;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Changes;
 
@@ -9,7 +10,8 @@ namespace Cavra.Actors.ApiHost.Endpoints.Changes;
 /// Writes one reader's events until its token ends. What happens while the reader is slow becomes one event. An event's id is a time: any host can go
 /// on after it.
 /// </summary>
-internal sealed class ChangeStream(HttpContext context, Authenticator authenticator, EnvironmentScope scope, TimeProvider time)
+internal sealed class ChangeStream(
+    HttpContext context, TokenValidator tokens, IAuthorizationService authorization, EnvironmentScope scope, TimeProvider time)
 {
     // Proxies close what is silent for a minute; roles and tokens are looked at again as often.
     private static readonly TimeSpan Beat = TimeSpan.FromSeconds(15);
@@ -33,8 +35,8 @@ internal sealed class ChangeStream(HttpContext context, Authenticator authentica
             var isQuiet = left <= TimeSpan.Zero || !await IsSome(pending, left, cancellationToken);
             if (isQuiet)
             {
-                var (caller, _) = await authenticator.Judge(Authenticator.Bearer(context.Request), cancellationToken);
-                if (caller is null || !Access.Read.Allows(caller.Actor)) return;
+                var caller = await tokens.FindCallerAsync(TokenAuthenticationHandler.ReadBearerToken(context.Request), cancellationToken);
+                if (caller is null || !(await authorization.AuthorizeAsync(caller.ToPrincipal(), AccessPolicies.Read)).Succeeded) return;
                 checkedAt = time.GetUtcNow();
                 await Send(":\n\n"u8.ToArray(), cancellationToken);
                 continue;

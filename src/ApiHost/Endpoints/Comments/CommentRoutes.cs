@@ -42,7 +42,7 @@ internal sealed class CommentRoutes(
 
     private void Map(IEndpointRouteBuilder routes, Kind kind)
     {
-        var group = routes.MapGroup(kind.Path).WithMetadata(Access.Read);
+        var group = routes.MapGroup(kind.Path).RequireAuthorization(AccessPolicies.Read);
         group.Get("", context => List(context, kind), new RouteDoc($"List comments on {kind.Word}, oldest first")
         {
             Answer = typeof(Page<RunComment>),
@@ -58,7 +58,7 @@ internal sealed class CommentRoutes(
                 Codes = [ApiError.TooManyComments],
                 Idempotent = true,
             })
-            .WithMetadata(Access.Comment);
+            .RequireAuthorization(AccessPolicies.Comment);
         group
             .Delete("/{comment}", context => Withdraw(context, kind), new RouteDoc(
                 "Withdraw your own comment. The text is removed, but a record of the comment remains")
@@ -66,7 +66,7 @@ internal sealed class CommentRoutes(
                 Answer = typeof(RunComment),
                 Codes = [ApiError.NotAuthor],
             })
-            .WithMetadata(Access.Comment);
+            .RequireAuthorization(AccessPolicies.Comment);
     }
 
     private async Task List(HttpContext context, Kind kind)

@@ -29,7 +29,7 @@ internal sealed class CredentialRoutes(
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/credentials").WithMetadata(Access.Credentials);
+        var group = routes.MapGroup("/api/v1/credentials").RequireAuthorization(AccessPolicies.Credentials);
         group.GuardVersions(async context => (await Stored(context)).Select(c => (long?)c.Version).Max());
         group.Get("", List, new RouteDoc("List credentials without their values, one row per environment") { Answer = typeof(Page<Credential>), Query = Field.Page });
         group.Get(
@@ -67,7 +67,7 @@ internal sealed class CredentialRoutes(
                     Codes = [ApiError.InsecureTransport, ApiError.VersionConflict, ApiError.CredentialStore],
                 }
             )
-            .WithMetadata(Access.Admin);
+            .RequireAuthorization(AccessPolicies.Admin);
         group
             .Delete(
                 "/{id}",
@@ -79,7 +79,7 @@ internal sealed class CredentialRoutes(
                     Codes = [ApiError.VersionConflict],
                 }
             )
-            .WithMetadata(Access.Admin);
+            .RequireAuthorization(AccessPolicies.Admin);
     }
 
     private Task List(HttpContext context)

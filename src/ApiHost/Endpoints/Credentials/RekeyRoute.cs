@@ -17,7 +17,7 @@ internal sealed class RekeyRoute(CredentialEditor editor)
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapGroup("/api/v1/admin")
-            .WithMetadata(Access.Admin)
+            .RequireAuthorization(AccessPolicies.Admin)
             .Post(
                 "/rekey",
                 Handle,

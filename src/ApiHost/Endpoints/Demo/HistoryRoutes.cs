@@ -20,7 +20,7 @@ internal sealed class HistoryRoutes(MadeUpHistory history, IMadeUpRuns runs, Api
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/demo/history").WithMetadata(Access.Admin);
+        var group = routes.MapGroup("/api/v1/demo/history").RequireAuthorization(AccessPolicies.Admin);
         group.Post("", Write, new RouteDoc("Generate sample data on a development instance. This replaces any existing sample data")
         {
             Body = new("MadeUpHistory", static body => Asked(body)),

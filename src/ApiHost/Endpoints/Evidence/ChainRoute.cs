@@ -14,7 +14,7 @@ internal sealed class ChainRoute(IEvidenceReader evidence, ChainVerifier chains)
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapGroup("/api/v1/executions/{id}/chain")
-            .WithMetadata(Access.Read)
+            .RequireAuthorization(AccessPolicies.Read)
             .Get("", Handle, new RouteDoc("Verify the hash chain of a run's events") { Answer = typeof(ChainView) });
 
     private async Task Handle(HttpContext context)

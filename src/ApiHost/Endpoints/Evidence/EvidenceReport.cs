@@ -21,7 +21,7 @@ internal sealed class EvidenceReport(EvidenceReportBuilder builder, TimeProvider
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/evidence").WithMetadata(Access.Evidence);
+        var group = routes.MapGroup("/api/v1/evidence").RequireAuthorization(AccessPolicies.Evidence);
         group.Get("", List, new RouteDoc("List runs in a time range with their hash chain status, newest first")
         {
             Answer = typeof(Page<EvidenceRun>),

@@ -30,7 +30,7 @@ internal sealed class EvidenceRoutes(
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapGroup("/api/v1/executions/{id}/evidence")
-            .WithMetadata(Access.Evidence)
+            .RequireAuthorization(AccessPolicies.Evidence)
             .Get("", Handle, new RouteDoc("Download a run's signed evidence for offline verification") { AnswerType = "application/zip" });
 
     private async Task Handle(HttpContext context)

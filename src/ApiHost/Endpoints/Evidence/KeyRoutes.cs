@@ -13,7 +13,7 @@ internal sealed class KeyRoutes(EvidenceKeys keys, IEvidenceSigner signer)
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapGroup("/api/v1/keys")
-            .WithMetadata(Access.Read)
+            .RequireAuthorization(AccessPolicies.Read)
             .Get(
                 "",
                 List,

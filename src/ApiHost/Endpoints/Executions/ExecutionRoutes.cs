@@ -52,13 +52,13 @@ internal sealed class ExecutionRoutes(
     public void Map(IEndpointRouteBuilder routes)
     {
         new InputFileRoutes(files).Map(routes);
-        var group = routes.MapGroup("/api/v1/executions").WithMetadata(Access.Read);
+        var group = routes.MapGroup("/api/v1/executions").RequireAuthorization(AccessPolicies.Read);
         Starts(group);
         Commands(group);
         Reads(group);
         routes
             .MapGroup("/ws/executions")
-            .WithMetadata(Access.Socket)
+            .WithMetadata(new AuthenticatesAfterUpgrade())
             .Get(
                 "/{id}",
                 sockets.Handle,
@@ -87,7 +87,7 @@ internal sealed class ExecutionRoutes(
                     Idempotent = true,
                 }
             )
-            .WithMetadata(Access.Operator);
+            .RequireAuthorization(AccessPolicies.Operator);
         group
             .Post(
                 "/preview",
@@ -103,7 +103,7 @@ internal sealed class ExecutionRoutes(
                     ],
                 }
             )
-            .WithMetadata(Access.Plans);
+            .RequireAuthorization(AccessPolicies.Plans);
     }
 
     private void Commands(IEndpointRouteBuilder group)
@@ -117,12 +117,12 @@ internal sealed class ExecutionRoutes(
                 ApiError.NotAwaitingApproval, ApiError.DigestMismatch,
                 ApiError.AlreadyVoted, ApiError.ApprovalExpired, ApiError.AlreadyEnded,
             ],
-        }).WithMetadata(Access.Vote);
+        }).RequireAuthorization(AccessPolicies.Vote);
         Command("directive", SessionCommands.Directive, new("Resume, retry, roll back or cancel a paused run")
         {
             BodyExample = """{"directive":"retry","reason":"the volume is mounted again"}""",
             Codes = [ApiError.NotPaused, ApiError.AlreadyEnded],
-        }).WithMetadata(Access.Operator);
+        }).RequireAuthorization(AccessPolicies.Operator);
         Command("answer", SessionCommands.AnswerStep, new("Answer a manual step, or mark it as failed")
         {
             BodyExample = """{"step_number":3,"answer":"yes","values":{"host":"web-2"}}""",
@@ -131,12 +131,13 @@ internal sealed class ExecutionRoutes(
                 ApiError.NoQuestion, ApiError.NoSuchStep, ApiError.NotEligible, ApiError.AnswerInvalid, ApiError.SelfApproval,
                 ApiError.AlreadyEnded,
             ],
-        }).WithMetadata(Access.Answer);
-        Command("pause", SessionCommands.Pause, WithReason("Pause a run before its next step or host")).WithMetadata(Access.Operator);
-        Command("cancel", SessionCommands.Cancel, WithReason("Cancel a run. Any running processes are killed")).WithMetadata(Access.Operator);
+        }).RequireAuthorization(AccessPolicies.Answer);
+        Command("pause", SessionCommands.Pause, WithReason("Pause a run before its next step or host")).RequireAuthorization(AccessPolicies.Operator);
+        Command("cancel", SessionCommands.Cancel, WithReason("Cancel a run. Any running processes are killed"))
+            .RequireAuthorization(AccessPolicies.Operator);
         // 202: its commands run afterwards.
         Command("rollback", SessionCommands.RollBack, WithReason("Roll back one step, or all executed steps in reverse order") with { Status = 202 })
-            .WithMetadata(Access.Operator);
+            .RequireAuthorization(AccessPolicies.Operator);
 
         IEndpointConventionBuilder Command(string verb, Func<JsonBody, Actor, SessionCommand> read, RouteDoc doc) =>
             group.Post($"/{{id}}/{verb}", context => commands.Run(context, doc.Status, read), doc with

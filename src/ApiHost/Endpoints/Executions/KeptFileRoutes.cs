@@ -19,7 +19,7 @@ internal sealed class KeptFileRoutes(OwnSession own, IKeptFileStore kept, IReten
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/executions/{id}/files").WithMetadata(Access.Read);
+        var group = routes.MapGroup("/api/v1/executions/{id}/files").RequireAuthorization(AccessPolicies.Read);
         group.Get("", List, new RouteDoc("List a run's artifacts") { Answer = typeof(Page<KeptFileAnswer>), Query = [.. Field.Page] });
         group.Get(
             "/{sha256}",

@@ -25,16 +25,6 @@ internal sealed class HookRoutes(
     IGrainFactory grains
 )
 {
-    /// <summary>What serves them.</summary>
-    public static void AddServices(IServiceCollection services) => services
-        .AddSingleton<HookSecrets>()
-        .AddSingleton<DeliveryCheck>()
-        .AddSingleton<HookEditor>()
-        .AddSingleton<HookMetrics>()
-        .AddSingleton<ReceiveDelivery>()
-        .AddSingleton<TryDelivery>()
-        .AddSingleton<HookRoutes>();
-
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -44,8 +34,8 @@ internal sealed class HookRoutes(
             Answer = typeof(HookDelivery),
             Body = BodyDoc.Foreign,
             BodyExample = """{"alerts":[{"status":"firing","labels":{"alertname":"DiskFull"},"startsAt":"2026-01-31T12:00:00Z"}]}""",
-        }).WithMetadata(Access.Open);
-        var group = routes.MapGroup("/api/v1/hooks").WithMetadata(Access.Read);
+        }).AllowAnonymous();
+        var group = routes.MapGroup("/api/v1/hooks").RequireAuthorization(AccessPolicies.Read);
         group.GuardVersions(VersionOf);
         group.Get("", List, new RouteDoc("List webhooks") { Answer = typeof(Page<Hook>), Query = Field.Page });
         group.Get("/{id}", Show, new RouteDoc("Get a webhook") { Answer = typeof(Hook) });
@@ -76,21 +66,21 @@ internal sealed class HookRoutes(
             Body = new("HookRequest", static body => HookBody.Read("", body)),
             BodyExample = HookBody.Example,
             Codes = [ApiError.VersionConflict, ApiError.HooksFull, ApiError.InsecureTransport],
-        }).WithMetadata(Access.Admin);
+        }).RequireAuthorization(AccessPolicies.Admin);
         group.Post("/{id}/secret", Rotate, new RouteDoc("Rotate a webhook's secret. The old secret stops working immediately")
         {
             Answer = typeof(SavedHook),
             Body = new("HookSecretRequest", static body => HookBody.SecretOf(body)),
             BodyExample = "{}",
             Codes = [ApiError.VersionConflict, ApiError.InsecureTransport],
-        }).WithMetadata(Access.Admin);
+        }).RequireAuthorization(AccessPolicies.Admin);
         group.Delete("/{id}/waiting", Drop, new RouteDoc("Discard all queued alerts without starting their runs") { Answer = typeof(DroppedAlerts) })
-            .WithMetadata(Access.Admin);
+            .RequireAuthorization(AccessPolicies.Admin);
         group.Delete("/{id}", Remove, new RouteDoc("Delete a webhook and its deliveries. Its active runs continue")
         {
             Answer = typeof(Hook),
             Codes = [ApiError.VersionConflict],
-        }).WithMetadata(Access.Admin);
+        }).RequireAuthorization(AccessPolicies.Admin);
     }
 
     private async Task List(HttpContext context)

@@ -21,7 +21,7 @@ internal sealed class HostRoutes(IRegistryDirectory<InventoryHost> directory, Ho
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/hosts").WithMetadata(Access.Read);
+        var group = routes.MapGroup("/api/v1/hosts").RequireAuthorization(AccessPolicies.Read);
         group.GuardVersions(VersionOf);
         group.Get("", List, new RouteDoc("List hosts, sorted by name")
         {
@@ -41,7 +41,7 @@ internal sealed class HostRoutes(IRegistryDirectory<InventoryHost> directory, Ho
             Answer = typeof(HostSelectionAnswer),
             Query = [new("selector", "A host selector in runbook syntax. Examples: web-1, web-2; role=web, site=fra; web-*; all",
                 true), Environment with { Required = true }],
-        }).WithMetadata(Access.Read);
+        }).RequireAuthorization(AccessPolicies.Read);
         group.Get("/{id}", Show, new RouteDoc("Get a host") { Answer = typeof(InventoryHost) });
         group.Get("/{id}/history", History, new RouteDoc(
             "List the steps that ran on a host in the last 30 days, newest first. This also works for deleted hosts")
@@ -57,17 +57,17 @@ internal sealed class HostRoutes(IRegistryDirectory<InventoryHost> directory, Ho
             [
                 ApiError.VersionConflict, ApiError.JumpHostInvalid, ApiError.InventoryFull, ApiError.UnknownCredential, ApiError.CredentialScope,
             ],
-        }).WithMetadata(Access.Admin);
+        }).RequireAuthorization(AccessPolicies.Admin);
         group.Delete("/{id}", Remove,
                 new RouteDoc("Delete a host") { Answer = typeof(InventoryHost), Codes = [ApiError.HostInUse, ApiError.VersionConflict] })
-            .WithMetadata(Access.Admin);
+            .RequireAuthorization(AccessPolicies.Admin);
         group.Post("/import", Import, new RouteDoc("Import hosts from a file in a single transaction")
         {
             Answer = typeof(HostImportAnswer),
             BodyTypes = ["application/octet-stream"],
             Query = HostImportQuery.Fields,
             Codes = [ApiError.HostsNotImported],
-        }).WithMetadata(Access.Admin);
+        }).RequireAuthorization(AccessPolicies.Admin);
     }
 
     private async Task List(HttpContext context)

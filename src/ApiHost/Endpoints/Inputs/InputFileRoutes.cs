@@ -25,7 +25,7 @@ internal sealed class InputFileRoutes(IInputFileStore files)
                     Codes = [ApiError.FileTooLarge, ApiError.FilesFull],
                 }
             )
-            .WithMetadata(Access.Plans);
+            .RequireAuthorization(AccessPolicies.Plans);
 
     private async Task Store(HttpContext context)
     {

@@ -60,7 +60,7 @@ internal sealed class CommandRoutes(
             BodyExample = Example,
             Codes = [.. Codes],
             Idempotent = true,
-        }).WithMetadata(Access.Operator);
+        }).RequireAuthorization(AccessPolicies.Operator);
         group.Post("/preview", context => Preview(context, find), new RouteDoc(
             $"Preview a command {what}. Returns the plan and required approvals without running anything")
         {
@@ -71,7 +71,7 @@ internal sealed class CommandRoutes(
             [
                 ApiError.InvestigationClosed, ApiError.NotPaused, ApiError.RunbookNotFound, ApiError.InputsInvalid, ApiError.SecretInCommand,
             ],
-        }).WithMetadata(Access.Operator);
+        }).RequireAuthorization(AccessPolicies.Operator);
     }
 
     private static Request Read(JsonBody body)

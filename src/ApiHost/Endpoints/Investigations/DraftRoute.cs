@@ -11,7 +11,7 @@ internal sealed class DraftRoute(OwnInvestigation own, RunbookDraftWriter writer
     /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) => routes
         .MapGroup("/api/v1/investigations/{id}/draft")
-        .WithMetadata(Access.Read)
+        .RequireAuthorization(AccessPolicies.Read)
         .Get("", Handle, new RouteDoc(
             $"Generate a draft Markdown runbook from up to {RunbookDraftWriter.MaxCommands} of the most recent successful commands")
         {

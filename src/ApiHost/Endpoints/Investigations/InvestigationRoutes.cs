@@ -30,7 +30,7 @@ internal sealed class InvestigationRoutes(
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/investigations").WithMetadata(Access.Read);
+        var group = routes.MapGroup("/api/v1/investigations").RequireAuthorization(AccessPolicies.Read);
         group.Get("", List, new RouteDoc("List investigations, newest first")
         {
             Answer = typeof(Page<Investigation>),
@@ -43,7 +43,7 @@ internal sealed class InvestigationRoutes(
             Body = new("InvestigationRequest", static body => Read(body)),
             BodyExample = """{"ticket_id":"INC-204","environment_profile":"prod-standard","reason":"checkout is slow"}""",
             Codes = [ApiError.ClusterUpgrading],
-        }).WithMetadata(Access.Operator);
+        }).RequireAuthorization(AccessPolicies.Operator);
         group.Get("/{id}", Get, new RouteDoc("Get an investigation and its Markdown runbook") { Answer = typeof(Investigation) });
         group.Get("/{id}/findings", Findings, new RouteDoc(
             "List the commands, required inputs and manual steps in an investigation's Markdown runbook")
@@ -56,11 +56,11 @@ internal sealed class InvestigationRoutes(
             Body = new("InvestigationOutcome", static body => Outcome(body)),
             BodyExample = """{"outcome":"old logs compressed"}""",
             Codes = [ApiError.InvestigationClosed, ApiError.CommandsRunning],
-        }).WithMetadata(Access.Operator);
+        }).RequireAuthorization(AccessPolicies.Operator);
         group.Get("/{id}/evidence", Evidence, new RouteDoc("Download signed evidence for all commands in an investigation")
         {
             AnswerType = "application/zip",
-        }).WithMetadata(Access.Evidence);
+        }).RequireAuthorization(AccessPolicies.Evidence);
     }
 
     private static InvestigationRequest Read(JsonBody body) => new(

@@ -14,7 +14,7 @@ internal sealed class NotificationRoutes(INotificationLog log, IdempotentRequest
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/notifications").WithMetadata(Access.Admin);
+        var group = routes.MapGroup("/api/v1/notifications").RequireAuthorization(AccessPolicies.Admin);
         group.Get(
             "",
             List,

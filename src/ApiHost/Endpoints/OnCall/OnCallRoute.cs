@@ -11,7 +11,7 @@ internal sealed class OnCallRoute(IOnCallSchedules schedules)
 {
     /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) =>
-        routes.MapGroup("/api/v1/on-call").WithMetadata(Access.Read)
+        routes.MapGroup("/api/v1/on-call").RequireAuthorization(AccessPolicies.Read)
             .Get("", Handle, new RouteDoc("List on-call schedules and who is currently on call") { Answer = typeof(Page<OnCallNow>) });
 
     private async Task Handle(HttpContext context)

@@ -17,7 +17,7 @@ internal sealed class Backout(BackoutService service, IdempotentRequests request
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapGroup("/api/v1/admin")
-            .WithMetadata(Access.Admin)
+            .RequireAuthorization(AccessPolicies.Admin)
             .Post(
                 "/backout",
                 Handle,

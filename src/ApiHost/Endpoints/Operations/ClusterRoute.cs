@@ -12,7 +12,7 @@ internal sealed class ClusterRoute(IClusterFormat format)
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapGroup("/api/v1/cluster")
-            .WithMetadata(Access.Admin)
+            .RequireAuthorization(AccessPolicies.Admin)
             .Get("", Handle, new RouteDoc("List servers and workers with their releases. Also returns the format level that all of them support")
             {
                 Answer = typeof(ClusterStatus),

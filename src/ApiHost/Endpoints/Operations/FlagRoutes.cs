@@ -12,7 +12,7 @@ internal sealed class FlagRoutes(IGrainFactory grains)
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/feature-flags").WithMetadata(Access.Read);
+        var group = routes.MapGroup("/api/v1/feature-flags").RequireAuthorization(AccessPolicies.Read);
         group.Get("", List, new RouteDoc("List the tenant's effective feature flags") { Answer = typeof(Page<FeatureFlagView>), Query = Field.Page });
         group
             .Put(
@@ -25,7 +25,7 @@ internal sealed class FlagRoutes(IGrainFactory grains)
                     BodyExample = """{"enabled":false,"scope":"tenant","reason":"worker pool under repair"}""",
                 }
             )
-            .WithMetadata(Access.Admin);
+            .RequireAuthorization(AccessPolicies.Admin);
     }
 
     private async Task List(HttpContext context) =>

@@ -25,12 +25,12 @@ internal sealed class PeopleRoutes(ISubjectDirectory directory, ApiSettings sett
         {
             Answer = typeof(Page<Person>),
             Query = [new("text", "Search names, roles and groups for this text"), .. Field.Page],
-        }).WithMetadata(Access.Read);
+        }).RequireAuthorization(AccessPolicies.Read);
         routes.Get("/api/v1/executions/{id}/people", OfRun, new RouteDoc(
             "List the actions that each user can take on a run, and the permissions they are missing")
         {
             Answer = typeof(RunPeople),
-        }).WithMetadata(Access.Read);
+        }).RequireAuthorization(AccessPolicies.Read);
     }
 
     private async Task List(HttpContext context)

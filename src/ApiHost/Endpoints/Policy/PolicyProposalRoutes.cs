@@ -24,7 +24,7 @@ internal sealed class PolicyProposalRoutes(IProposalStore<PolicyProposal> store,
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/policy/proposals").WithMetadata(Access.Oversight);
+        var group = routes.MapGroup("/api/v1/policy/proposals").RequireAuthorization(AccessPolicies.Oversight);
         MapQueries(
             group,
             "List policy proposals without their text, newest first",
@@ -42,11 +42,11 @@ internal sealed class PolicyProposalRoutes(IProposalStore<PolicyProposal> store,
                     Codes = [ApiError.PolicyInFile, ApiError.TooManyProposals],
                 }
             )
-            .WithMetadata(Access.Admin);
+            .RequireAuthorization(AccessPolicies.Admin);
         ApiError[] acceptCodes = [ApiError.PolicyChanged, ApiError.SelfConfirm, ApiError.PolicyInFile, ApiError.ClusterUpgrading];
         MapDecision(group, ProposalState.Accepted, "Accept a policy proposal and activate it on all servers", acceptCodes)
-            .WithMetadata(Access.AdminInPerson);
-        MapDecision(group, ProposalState.Declined, "Decline or withdraw a policy proposal").WithMetadata(Access.Admin);
+            .RequireAuthorization(AccessPolicies.AdminInPerson);
+        MapDecision(group, ProposalState.Declined, "Decline or withdraw a policy proposal").RequireAuthorization(AccessPolicies.Admin);
     }
 
     protected override PolicyProposal ToWriteResponse(PolicyProposal proposal) => proposal with { Data = null, Former = null };

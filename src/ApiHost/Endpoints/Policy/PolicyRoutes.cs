@@ -15,7 +15,7 @@ internal sealed class PolicyRoutes(PolicyDataSource policy, IRegistryDirectory<A
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/policy").WithMetadata(Access.Oversight);
+        var group = routes.MapGroup("/api/v1/policy").RequireAuthorization(AccessPolicies.Oversight);
         group.Get("", Show, new RouteDoc("Get the active policy and how it is managed") { Answer = typeof(PolicyInForce) });
         group
             .Post(
@@ -28,7 +28,7 @@ internal sealed class PolicyRoutes(PolicyDataSource policy, IRegistryDirectory<A
                     BodyExample = """{"data":"version: 1\n..."}""",
                 }
             )
-            .WithMetadata(Access.Admin);
+            .RequireAuthorization(AccessPolicies.Admin);
     }
 
     private static string Text(JsonBody body) => body.Text("data", "The policy, in YAML", PolicyData.MaxBytes, required: true) ?? "";

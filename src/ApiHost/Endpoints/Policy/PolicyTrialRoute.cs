@@ -14,7 +14,7 @@ internal sealed class PolicyTrialRoute(PolicyTrialRunner runner)
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapGroup("/api/v1/policy/trials")
-            .WithMetadata(Access.Admin)
+            .RequireAuthorization(AccessPolicies.Admin)
             .Post("", Try, new RouteDoc("Simulate a policy against past runs and compare the results with the active policy")
             {
                 Answer = typeof(PolicyTrialReport),

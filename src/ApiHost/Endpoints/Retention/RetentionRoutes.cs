@@ -14,7 +14,7 @@ internal sealed class RetentionRoutes(IRetentionStore store, RetentionService se
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/retention").WithMetadata(Access.Oversight);
+        var group = routes.MapGroup("/api/v1/retention").RequireAuthorization(AccessPolicies.Oversight);
         group.Get("", Status, new RouteDoc("Get the retention settings and cleanup progress") { Answer = typeof(RetentionStatusView) });
         group.Get("/plan", Plan, new RouteDoc("Preview what the next retention sweep would delete") { Answer = typeof(Page<RetentionPlanView>) });
         group.Get("/holds", Holds, new RouteDoc("List legal holds") { Answer = typeof(Page<RetentionHold>), Query = Field.Page });
@@ -25,9 +25,9 @@ internal sealed class RetentionRoutes(IRetentionStore store, RetentionService se
             Body = new("HoldRequest", static body => Held(body)),
             BodyExample = """{"ticket":"INC-4711","reason":"litigation hold 2026-14"}""",
             Codes = [ApiError.AlreadyHeld],
-        }).WithMetadata(Access.Admin);
+        }).RequireAuthorization(AccessPolicies.Admin);
         group.Delete("/holds/{id}", Lift, new RouteDoc("Release a legal hold. The ID has the form run:7 or ticket:INC-4711") { Answer = typeof(RetentionHold) })
-            .WithMetadata(Access.Admin);
+            .RequireAuthorization(AccessPolicies.Admin);
     }
 
     private async Task Status(HttpContext context)

@@ -31,7 +31,7 @@ internal sealed class ProposalRoutes(IGrainFactory grains, IProposalStore<Runboo
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/runbook-proposals").WithMetadata(Access.Read);
+        var group = routes.MapGroup("/api/v1/runbook-proposals").RequireAuthorization(AccessPolicies.Read);
         MapQueries(group, "List runbook proposals, newest first", "Get a runbook proposal");
         group
             .Post(
@@ -46,9 +46,10 @@ internal sealed class ProposalRoutes(IGrainFactory grains, IProposalStore<Runboo
                     Codes = [ApiError.TooManyProposals],
                 }
             )
-            .WithMetadata(Access.Operator);
-        MapDecision(group, ProposalState.Accepted, "Accept a runbook proposal and save it as the latest version").WithMetadata(Access.Admin);
-        MapDecision(group, ProposalState.Declined, "Decline a runbook proposal").WithMetadata(Access.Admin);
+            .RequireAuthorization(AccessPolicies.Operator);
+        MapDecision(group, ProposalState.Accepted, "Accept a runbook proposal and save it as the latest version")
+            .RequireAuthorization(AccessPolicies.Admin);
+        MapDecision(group, ProposalState.Declined, "Decline a runbook proposal").RequireAuthorization(AccessPolicies.Admin);
     }
 
     private async Task Propose(HttpContext context)

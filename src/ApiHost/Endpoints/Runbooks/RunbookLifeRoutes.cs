@@ -23,7 +23,7 @@ internal sealed class RunbookLifeRoutes(IGrainFactory grains)
         {
             Answer = typeof(RunbookLifeAnswer),
             Codes = [ApiError.RunbookNotFound, ApiError.RunbookUsed],
-        }).WithMetadata(Access.Admin);
+        }).RequireAuthorization(AccessPolicies.Admin);
 
         void Post(string pattern, RunbookLife to, string summary) => group.Post(pattern, context => WithReason(context, to), new RouteDoc(summary)
         {
@@ -31,7 +31,7 @@ internal sealed class RunbookLifeRoutes(IGrainFactory grains)
             Body = new("RunbookLifeRequest", static body => ReasonIn(body)),
             BodyExample = """{"reason":"replaced by rb-disk-pressure-2"}""",
             Codes = [ApiError.RunbookNotFound],
-        }).WithMetadata(Access.Admin);
+        }).RequireAuthorization(AccessPolicies.Admin);
     }
 
     private async Task WithReason(HttpContext context, RunbookLife to)

@@ -24,7 +24,7 @@ internal sealed class RunbookRoutes(IGrainFactory grains, ISourceDirectory sourc
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/runbooks").WithMetadata(Access.Read);
+        var group = routes.MapGroup("/api/v1/runbooks").RequireAuthorization(AccessPolicies.Read);
         group.Get("", List, new RouteDoc("List the latest version of each runbook, sorted by ID")
         {
             Answer = typeof(Page<RunbookSummary>),
@@ -68,7 +68,7 @@ internal sealed class RunbookRoutes(IGrainFactory grains, ISourceDirectory sourc
                     Codes = [ApiError.VersionConflict, ApiError.FolderMissing],
                 }
             )
-            .WithMetadata(Access.Admin);
+            .RequireAuthorization(AccessPolicies.Admin);
         group.Post(
             "/validate",
             Validate,

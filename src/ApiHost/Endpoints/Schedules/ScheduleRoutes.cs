@@ -24,13 +24,10 @@ internal sealed class ScheduleRoutes(
     private const int ShownDates = 10;
     private const int MaxReason = 1000;
 
-    /// <summary>What serves them.</summary>
-    public static void AddServices(IServiceCollection services) => services.AddSingleton<ScheduleRoutes>();
-
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/schedules").WithMetadata(Access.Read);
+        var group = routes.MapGroup("/api/v1/schedules").RequireAuthorization(AccessPolicies.Read);
         group.GuardVersions(async context => (await reader.Find(Caller.Of(context).Actor.Tenant, NameOf(context), context.RequestAborted))?.Version);
         group.Get("", List, new RouteDoc("List schedules with their next run time and last run, sorted by name")
         {
@@ -47,16 +44,16 @@ internal sealed class ScheduleRoutes(
             Answer = typeof(SchedulePreview),
             Body = new("SchedulePreviewRequest", static body => Previewed(body)),
             BodyExample = """{"cron":"0 3 * * *","time_zone":"Europe/Berlin","quiet":["sat-sun"]}""",
-        }).WithMetadata(Access.Operator);
+        }).RequireAuthorization(AccessPolicies.Operator);
         group.Put("/{id}", Put, new RouteDoc("Create or replace a schedule")
         {
             Answer = typeof(Schedule),
             Body = new("ScheduleRequest", static body => Stored("", body)),
             BodyExample = ScheduleBody.Example,
             Codes = [ApiError.VersionConflict, ApiError.SchedulesFull],
-        }).WithMetadata(Access.Acceptance);
+        }).RequireAuthorization(AccessPolicies.Acceptance);
         group.Delete("/{id}", Remove, new RouteDoc("Delete a schedule and its history. Its active runs continue") { Answer = typeof(Schedule) })
-            .WithMetadata(Access.Acceptance);
+            .RequireAuthorization(AccessPolicies.Acceptance);
         MapCommands(group);
     }
 
@@ -70,19 +67,19 @@ internal sealed class ScheduleRoutes(
             BodyExample = "{}",
             Codes = [ApiError.ScheduleRunning, ApiError.TicketBusy, ApiError.PolicyDenied, ApiError.InputsInvalid, ApiError.QuorumUnsatisfiable],
             Idempotent = true,
-        }).WithMetadata(Access.Operator);
+        }).RequireAuthorization(AccessPolicies.Operator);
         group.Post("/{id}/pause", Pause, new RouteDoc("Pause a schedule")
         {
             Answer = typeof(Schedule),
             Body = new("ScheduleReason", static body => ReasonIn(body)),
             BodyExample = """{"reason":"the storage is being moved"}""",
-        }).WithMetadata(Access.Acceptance);
+        }).RequireAuthorization(AccessPolicies.Acceptance);
         group.Post("/{id}/resume", Resume, new RouteDoc("Resume a paused schedule, starting at its next scheduled time")
         {
             Answer = typeof(Schedule),
             Body = BodyDoc.Empty,
             BodyExample = "{}",
-        }).WithMetadata(Access.Acceptance);
+        }).RequireAuthorization(AccessPolicies.Acceptance);
     }
 
     private async Task List(HttpContext context)

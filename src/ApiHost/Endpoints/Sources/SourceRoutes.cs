@@ -24,8 +24,8 @@ internal sealed class SourceRoutes(ISourceStore store, ISourceDirectory director
             Answer = typeof(PushAnswer),
             Body = BodyDoc.Foreign,
             BodyExample = "{}",
-        }).WithMetadata(Access.Open);
-        var group = routes.MapGroup("/api/v1/sources").WithMetadata(Access.Read);
+        }).AllowAnonymous();
+        var group = routes.MapGroup("/api/v1/sources").RequireAuthorization(AccessPolicies.Read);
         group.GuardVersions(async context => (await Find(context))?.Version);
         group.Get("", List, new RouteDoc("List runbook repositories, sorted by name")
         {
@@ -39,14 +39,14 @@ internal sealed class SourceRoutes(ISourceStore store, ISourceDirectory director
             Body = new("SourceRequest", static body => SourceBody.Read("", body)),
             BodyExample = SourceBody.Example,
             Codes = [ApiError.VersionConflict, ApiError.SourcesFull, ApiError.UnknownCredential],
-        }).WithMetadata(Access.Admin);
+        }).RequireAuthorization(AccessPolicies.Admin);
         group.Post("/{id}/look", Look, new RouteDoc("Sync a repository now and wait for the result") { Answer = typeof(RunbookSource) })
-            .WithMetadata(Access.Plans);
+            .RequireAuthorization(AccessPolicies.Plans);
         group.Delete("/{id}", Remove, new RouteDoc("Remove a repository. Its runbooks are kept")
         {
             Answer = typeof(RunbookSource),
             Codes = [ApiError.VersionConflict],
-        }).WithMetadata(Access.Admin);
+        }).RequireAuthorization(AccessPolicies.Admin);
     }
 
     // From the store and not from memory: how far they were followed changes with each commit.

@@ -15,7 +15,7 @@ internal sealed class CapacityRoute(ICapacityHistory history, EnvironmentScope s
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapGroup("/api/v1/worker-history")
-            .WithMetadata(Access.Read)
+            .RequireAuthorization(AccessPolicies.Read)
             .Get("", Handle, new RouteDoc("Get recent slot usage and queue length, and each worker's last failure")
             {
                 Answer = typeof(CapacityHistory),

@@ -18,7 +18,7 @@ internal sealed class RunbookStatisticsRoute(IRunbookStatistics statistics, IGra
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapGroup("/api/v1/runbooks/{id}/statistics")
-            .WithMetadata(Access.Read)
+            .RequireAuthorization(AccessPolicies.Read)
             .Get("", Handle, new RouteDoc("Get a runbook's statistics: success rate, durations, and failing or inconsistent steps")
             {
                 Answer = typeof(RunbookStatistics),

@@ -23,7 +23,7 @@ internal sealed class WorkerRoutes(IGrainFactory grains, IdempotentRequests requ
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/workers").WithMetadata(Access.Read);
+        var group = routes.MapGroup("/api/v1/workers").RequireAuthorization(AccessPolicies.Read);
         group.Get(
             "",
             List,
@@ -51,7 +51,7 @@ internal sealed class WorkerRoutes(IGrainFactory grains, IdempotentRequests requ
                     Idempotent = true,
                 }
             )
-            .WithMetadata(Access.Admin);
+            .RequireAuthorization(AccessPolicies.Admin);
         group
             .Post(
                 "/{id}/undrain",
@@ -64,7 +64,7 @@ internal sealed class WorkerRoutes(IGrainFactory grains, IdempotentRequests requ
                     Idempotent = true,
                 }
             )
-            .WithMetadata(Access.Admin);
+            .RequireAuthorization(AccessPolicies.Admin);
         group
             .Post(
                 "/{id}/unregister",
@@ -78,7 +78,7 @@ internal sealed class WorkerRoutes(IGrainFactory grains, IdempotentRequests requ
                     Codes = [ApiError.WorkerHasSessions],
                 }
             )
-            .WithMetadata(Access.Admin);
+            .RequireAuthorization(AccessPolicies.Admin);
     }
 
     private async Task List(HttpContext context)

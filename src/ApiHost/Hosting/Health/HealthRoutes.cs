@@ -1,5 +1,4 @@
 using Cavra.Actors.ApiHost.Http;
-using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.ApiHost.Http.OpenApi;
 using Cavra.Actors.Silo.Hosting.Health;
 using Cavra.Actors.Wire;
@@ -12,17 +11,16 @@ internal sealed class HealthRoutes(HealthHandlers handlers)
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var open = routes.MapGroup("").WithMetadata(Access.Open);
-        open.Get("/healthz", HealthHandlers.WriteLivenessAsync, new RouteDoc("Check that the process is alive") { AnswerExample = """{"status":"ok"}""" });
-        open.Get(
-            "/readyz",
-            context => handlers.WriteReadinessAsync(context, RequestTrace.Of(context).TraceId),
-            new RouteDoc("Check that the database and the cluster are responding")
+        var open = routes.MapGroup("").AllowAnonymous();
+        var getOnly = new HttpMethodMetadata([HttpMethods.Get]);
+        open.MapHealthChecks("/healthz", HealthResponses.CreateLivenessOptions())
+            .WithMetadata(getOnly, new RouteDoc("Check that the process is alive") { AnswerExample = """{"status":"ok"}""" });
+        open.MapHealthChecks("/readyz", HealthResponses.CreateReadinessOptions(context => RequestTrace.Of(context).TraceId))
+            .WithMetadata(getOnly, new RouteDoc("Check that the database and the cluster are responding")
             {
                 AnswerExample = """{"status":"ready","checks":{"database":"ok","runtime":"ok","policy":"ok"}}""",
                 Codes = [ApiError.Unavailable],
-            }
-        );
+            });
         open.Get("/metrics", handlers.WriteMetricsAsync, new RouteDoc("Get Prometheus metrics") { AnswerType = "text/plain" });
     }
 }

@@ -32,7 +32,7 @@ internal sealed class Caller(Actor actor, DateTimeOffset expires, RequestBudget 
     public Caller As(Actor actor) =>
         ReferenceEquals(actor, Actor) ? this : new(actor, Expires, Budget) { AccountToken = AccountToken, Client = Client };
 
-    /// <summary>The caller of a request that passed the gate.</summary>
+    /// <summary>Returns the caller of an authorized request.</summary>
     public static Caller Of(HttpContext context) => context.Features.GetRequiredFeature<Caller>();
 
     /// <summary>Who asks for a change, with the address that the audit names.</summary>

@@ -7,7 +7,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>
-/// Leaves a trace of what the gate refused. Who is known and lacks the role has a row of each attempt, up to a bound per minute; beyond it, and for
+/// Audits the requests that were denied. Who is known and lacks the role has a row of each attempt, up to a bound per minute; beyond it, and for
 /// requests without a good token or past their rate, one row a minute counts them: a flood of requests must not flood the audit log.
 /// </summary>
 internal sealed partial class EdgeAudit(IAuditLog log, TimeProvider time, ILogger<EdgeAudit> logger) : BackgroundService

@@ -9,16 +9,18 @@ namespace Cavra.Actors.ApiHost.Http.Identity;
 /// that a key rotation needs no restart and forged ids cost the issuer nothing. Once an hour the keys are read again anyway: a key that the issuer
 /// withdrew ends here too.
 /// </summary>
-internal sealed partial class KeyRing(string source, TimeProvider time, ILogger<KeyRing> logger) : IDisposable
+internal sealed partial class KeyRing(string source, HttpClient http, TimeProvider time, ILogger<KeyRing> logger) : IDisposable
 {
     private const int MaxDocument = 1 << 18;
     private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Refresh = TimeSpan.FromHours(1);
-    // All limits are set here: a client refuses to have them changed after its first request.
-    private readonly HttpClient _http = new() { MaxResponseContentBufferSize = MaxDocument, Timeout = TimeSpan.FromSeconds(5) };
     private readonly SemaphoreSlim _loading = new(1, 1);
     private volatile FrozenDictionary<string, SecurityKey> _keys = FrozenDictionary<string, SecurityKey>.Empty;
     private long _loadedAtTicks;
+
+    /// <summary>Sets the limits of the client that downloads the keys.</summary>
+    public static void ConfigureClient(HttpClient client) =>
+        (client.MaxResponseContentBufferSize, client.Timeout) = (MaxDocument, TimeSpan.FromSeconds(5));
 
     /// <summary>Loads the keys at start.</summary>
     /// <remarks>An issuer that is away stops no start.</remarks>
@@ -61,7 +63,7 @@ internal sealed partial class KeyRing(string source, TimeProvider time, ILogger<
     /// <inheritdoc/>
     public void Dispose()
     {
-        _http.Dispose();
+        http.Dispose();
         _loading.Dispose();
     }
 
@@ -100,6 +102,6 @@ internal sealed partial class KeyRing(string source, TimeProvider time, ILogger<
             return await File.ReadAllTextAsync(uri?.LocalPath ?? source, cancellationToken);
         if (uri.Scheme is not ("https" or "http"))
             throw new FormatException("only https and http URLs are supported");
-        return await _http.GetStringAsync(uri, cancellationToken);
+        return await http.GetStringAsync(uri, cancellationToken);
     }
 }

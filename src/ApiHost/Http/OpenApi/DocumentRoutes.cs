@@ -1,4 +1,3 @@
-using Cavra.Actors.ApiHost.Http.Identity;
 using Cavra.Actors.Application.Workers.Frames;
 using Cavra.Actors.Runbooks.Model;
 using Cavra.Actors.Wire;
@@ -12,9 +11,9 @@ internal static class DocumentRoutes
     private const string SchemaExample = """{"$schema":"https://json-schema.org/draft/2020-12/schema"}""";
 
     /// <summary>Maps the routes.</summary>
-    public static void Map(IEndpointRouteBuilder routes)
+    public static void MapDocumentEndpoints(this IEndpointRouteBuilder routes)
     {
-        var open = routes.MapGroup("").WithMetadata(Access.Open);
+        var open = routes.MapGroup("").AllowAnonymous();
         var document = new Lazy<JsonElement>(() => OpenApiDocument.Make(routes.DataSources.SelectMany(s => s.Endpoints)));
         open.Get(
             "/openapi/v1.json",

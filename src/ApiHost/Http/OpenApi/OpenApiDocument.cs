@@ -66,7 +66,7 @@ internal static class OpenApiDocument
 
     private static JsonObject Operation(RouteEndpoint endpoint, string path, string method, RouteDoc doc, NamedSchemas schemas)
     {
-        var access = endpoint.Metadata.GetMetadata<Access>()!;
+        var access = EndpointAccess.Describe(endpoint)!;
         var operation = new JsonObject
         {
             ["summary"] = doc.Summary,
@@ -75,9 +75,9 @@ internal static class OpenApiDocument
                 path.Split('/', StringSplitOptions.RemoveEmptyEntries).SkipWhile(s => s is "api" or "v1" or "ws").FirstOrDefault() ?? "root"
             ),
         };
-        if (access.IsAgent) operation["security"] = JsonNode.Parse("""[{"worker":[]}]""");
-        else if (access is { IsOpen: true, IsSocket: false }) operation["security"] = new JsonArray();
-        else if (!access.IsSocket) operation["x-roles"] = new JsonArray([.. access.AnyOf.Select(r => JsonValue.Create(r))]);
+        if (access.IsWorker) operation["security"] = JsonNode.Parse("""[{"worker":[]}]""");
+        else if (access is { IsAnonymous: true, IsSocket: false }) operation["security"] = new JsonArray();
+        else if (!access.IsSocket) operation["x-roles"] = new JsonArray([.. access.Roles.Select(r => JsonValue.Create(r))]);
         var isGuarded = method != "GET" && typeof(IVersioned).IsAssignableFrom(doc.Answer);
         if (isGuarded) doc = doc with { Codes = [.. doc.Codes, ApiError.VersionConflict] };
         var parameters = Parameters(endpoint, path, doc, isGuarded);
@@ -144,12 +144,12 @@ internal static class OpenApiDocument
         return new JsonObject { ["required"] = schemas.Needs(doc.Body!), ["content"] = content };
     }
 
-    private static JsonObject Responses(RouteDoc doc, Access access, NamedSchemas schemas)
+    private static JsonObject Responses(RouteDoc doc, EndpointAccess access, NamedSchemas schemas)
     {
         var good = new JsonObject { ["description"] = doc.Summary };
         if (doc.Status is not (101 or 204)) good["content"] = new JsonObject { [doc.AnswerType] = Good(doc, schemas) };
         var responses = new JsonObject { [$"{doc.Status}"] = good };
-        var codes = access.IsOpen || access.IsAgent ? doc.Codes.AsEnumerable() : doc.Codes.Concat(GenericCodes);
+        var codes = access.IsAnonymous || access.IsWorker ? doc.Codes.AsEnumerable() : doc.Codes.Concat(GenericCodes);
         if (doc.Body is not null)
             codes = codes.Concat([ApiError.MalformedBody, ApiError.ValidationFailed, ApiError.BodyTooLarge, ApiError.UnsupportedMediaType]);
         foreach (var group in codes.Distinct().GroupBy(code => code.Status).OrderBy(g => g.Key))

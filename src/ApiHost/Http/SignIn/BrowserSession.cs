@@ -12,7 +12,7 @@ namespace Cavra.Actors.ApiHost.Http.SignIn;
 /// holds it in memory; the API itself takes no cookie, so no other site can act with it. An issuer's access tokens are good for minutes: shortly
 /// before the end the page asks again, and gets the next one as long as the issuer gives it.
 /// </summary>
-internal sealed class BrowserSession(Authenticator authenticator, IssuerTokens issuer, ApiSettings settings, WallClock clock)
+internal sealed class BrowserSession(TokenValidator validator, IssuerTokens issuer, ApiSettings settings, WallClock clock)
 {
     private const string Holder = "holder";
     private static readonly TimeSpan RenewBefore = TimeSpan.FromMinutes(1);
@@ -26,7 +26,7 @@ internal sealed class BrowserSession(Authenticator authenticator, IssuerTokens i
     /// <summary>Keeps a token for this browser; null when it is not a valid one.</summary>
     public async ValueTask<Caller?> Begin(HttpContext context, string token)
     {
-        var caller = await authenticator.Authenticate(token, context.RequestAborted);
+        var caller = await validator.FindCallerAsync(token, context.RequestAborted);
         // The console is for people: a program's token has no place in a browser.
         if (caller is null || caller.AccountToken is not null) return null;
         var kept = new AuthenticationProperties();
@@ -52,7 +52,7 @@ internal sealed class BrowserSession(Authenticator authenticator, IssuerTokens i
         var kept = (await context.AuthenticateAsync(ConsoleAuthentication.Browser)).Properties;
         if (kept?.GetTokenValue(OpenIdConnectParameterNames.AccessToken) is not { } token) return default;
         if (HolderOf(context) != (kept.GetString(Holder) ?? "")) return default;
-        var caller = await authenticator.Authenticate(token, context.RequestAborted);
+        var caller = await validator.FindCallerAsync(token, context.RequestAborted);
         if (kept.GetTokenValue(OpenIdConnectParameterNames.RefreshToken) is not { } refresh || settings.ConsoleClient is null
             || (caller is not null && caller.Expires - clock.Time.GetUtcNow() > RenewBefore)) return new BrowserToken(caller, token);
         var (tokens, refused) = await issuer.Renew(refresh, context.RequestAborted);
@@ -78,7 +78,7 @@ internal sealed class BrowserSession(Authenticator authenticator, IssuerTokens i
     {
         foreach (var token in new[] { access, id })
         {
-            if (await authenticator.Authenticate(token, cancellationToken) is { } caller) return (caller, token!);
+            if (await validator.FindCallerAsync(token, cancellationToken) is { } caller) return (caller, token!);
         }
 
         return null;

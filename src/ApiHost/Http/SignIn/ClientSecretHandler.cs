@@ -10,8 +10,8 @@ namespace Cavra.Actors.ApiHost.Http.SignIn;
 /// </summary>
 /// <param name="file">The secret's file.</param>
 /// <param name="configuration">The issuer's own description, with the ways that it takes a secret.</param>
-internal sealed class ClientSecretHandler(string file, Func<CancellationToken, Task<OpenIdConnectConfiguration>> configuration)
-    : DelegatingHandler(IssuerHttp.Handler())
+internal sealed class ClientSecretHandler(
+    HttpMessageHandler inner, string file, Func<CancellationToken, Task<OpenIdConnectConfiguration>> configuration) : DelegatingHandler(inner)
 {
     /// <inheritdoc/>
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)

@@ -30,15 +30,21 @@ internal static class ConsoleAuthentication
         // The name keeps other programs' cookies apart from ours, and is the same at every host.
         services.AddDataProtection().SetApplicationName("cavra");
         services.AddSingleton<IConfigureOptions<KeyManagementOptions>, CookieKeys>();
-        services.AddSingleton<BrowserSession>().AddSingleton<SignInRoutes>();
+        services.AddSingleton<BrowserSession>();
         services.AddSingleton<IssuerSignIn>().AddSingleton<IssuerEvents>().AddSingleton<IssuerTokens>();
         var authentication = services.AddAuthentication().AddCookie(Browser, Configure);
         services.AddOptions<CookieAuthenticationOptions>(Browser).Configure<WallClock>((options, clock) => options.TimeProvider = clock.Time);
         if (settings.ConsoleClient is null) return services;
         authentication.AddOpenIdConnect(Issuer, options => Configure(options, settings));
         services.AddOptions<OpenIdConnectOptions>(Issuer).Configure<WallClock>((options, clock) => options.TimeProvider = clock.Time);
+        services.AddHttpClient(Issuer).ConfigurePrimaryHttpMessageHandler(IssuerHttp.Handler);
+        services.AddOptions<OpenIdConnectOptions>(Issuer).Configure<IHttpMessageHandlerFactory>(
+            (options, handlers) => ConfigureBackchannel(options, settings, handlers.CreateHandler(Issuer)));
         return services;
     }
+
+    /// <summary>Maps the <c>/auth</c> endpoints.</summary>
+    public static void MapConsoleSignIn(this IEndpointRouteBuilder routes) => routes.Activate<SignInRoutes>().Map(routes);
 
     /// <summary>
     /// Keeps the framework from authenticating every request: the API takes bearer tokens only, and <c>/auth</c> asks the handlers by itself.
@@ -93,9 +99,13 @@ internal static class ConsoleAuthentication
 
         options.CorrelationCookie.Name = "cavra_flow_";
         options.NonceCookie.Name = "cavra_nonce_";
+    }
+
+    private static void ConfigureBackchannel(OpenIdConnectOptions options, ApiSettings settings, HttpMessageHandler handler)
+    {
         options.BackchannelTimeout = IssuerHttp.Timeout;
         options.BackchannelHttpHandler = settings.ConsoleSecret is { } secret
-            ? new ClientSecretHandler(secret, cancellationToken => options.ConfigurationManager!.GetConfigurationAsync(cancellationToken))
-            : IssuerHttp.Handler();
+            ? new ClientSecretHandler(handler, secret, cancellationToken => options.ConfigurationManager!.GetConfigurationAsync(cancellationToken))
+            : handler;
     }
 }

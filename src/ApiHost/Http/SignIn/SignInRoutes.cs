@@ -22,7 +22,7 @@ internal sealed class SignInRoutes(ApiSettings settings, BrowserSession sessions
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var open = routes.MapGroup("/auth").WithMetadata(Access.Open);
+        var open = routes.MapGroup("/auth").AllowAnonymous();
         open.Get(
             "/session",
             Read,

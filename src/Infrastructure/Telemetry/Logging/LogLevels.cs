@@ -9,7 +9,12 @@ internal sealed class LogLevels
     // Polly is listed because Orleans places every activation through it, and it logs each placement twice.
     private static readonly string[] Libraries = ["Microsoft", "Orleans", "Polly"];
 
-    private readonly Dictionary<string, LogLevel> _overrides = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, LogLevel> _overrides = new(StringComparer.OrdinalIgnoreCase)
+    {
+        // ASP.NET Core logs an error for every failed readiness probe, and probes fail during every normal startup.
+        ["Microsoft.Extensions.Diagnostics.HealthChecks"] = LogLevel.Critical,
+    };
+
     private LogLevel _default;
 
     /// <summary>The value of <c>CAVRA_LOG_LEVEL</c>, if it is not a level. Earlier releases start with such a value, so it is not an error.</summary>

@@ -1,12 +1,19 @@
 using System.Diagnostics;
 using Cavra.Actors.Wire;
+using Microsoft.AspNetCore.Diagnostics.HealthChecks;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Options;
 
 namespace Cavra.Actors.Silo.Hosting.Health;
 
 /// <summary>The whole HTTP interface of a server without an API: health checks and metrics.</summary>
-internal sealed class HealthEndpoint(HealthHandlers handlers, ServerMetrics metrics)
+internal sealed class HealthEndpoint(HealthCheckService checks, HealthHandlers handlers, ServerMetrics metrics)
 {
+    private readonly HealthCheckMiddleware _liveness = CreateMiddleware(HealthResponses.CreateLivenessOptions(), checks);
+    private readonly HealthCheckMiddleware _readiness =
+        CreateMiddleware(HealthResponses.CreateReadinessOptions(context => context.TraceIdentifier), checks);
+
     /// <summary>Handles one request.</summary>
     public async Task HandleAsync(HttpContext context)
     {
@@ -14,6 +21,7 @@ internal sealed class HealthEndpoint(HealthHandlers handlers, ServerMetrics metr
         // Probes and scrapes arrive every few seconds, so they are not exported as traces.
         if (Activity.Current is { } span) span.ActivityTraceFlags &= ~ActivityTraceFlags.Recorded;
         var traceId = (Activity.Current?.TraceId ?? ActivityTraceId.CreateRandom()).ToHexString();
+        context.TraceIdentifier = traceId;
         var response = context.Response;
         response.Headers.TraceParent = $"00-{traceId}-{(Activity.Current?.SpanId ?? ActivitySpanId.CreateRandom()).ToHexString()}-00";
         await RouteAsync(context, traceId);
@@ -25,6 +33,9 @@ internal sealed class HealthEndpoint(HealthHandlers handlers, ServerMetrics metr
 
         metrics.RecordResponse(response.StatusCode, Stopwatch.GetElapsedTime(started));
     }
+
+    private static HealthCheckMiddleware CreateMiddleware(HealthCheckOptions options, HealthCheckService checks) =>
+        new(_ => Task.CompletedTask, Options.Create(options), checks);
 
     private Task RouteAsync(HttpContext context, string traceId)
     {
@@ -45,8 +56,8 @@ internal sealed class HealthEndpoint(HealthHandlers handlers, ServerMetrics metr
 
         return path switch
         {
-            "/healthz" => HealthHandlers.WriteLivenessAsync(context),
-            "/readyz" => handlers.WriteReadinessAsync(context, traceId),
+            "/healthz" => _liveness.InvokeAsync(context),
+            "/readyz" => _readiness.InvokeAsync(context),
             _ => handlers.WriteMetricsAsync(context),
         };
     }

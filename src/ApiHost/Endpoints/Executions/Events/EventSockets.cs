@@ -9,6 +9,7 @@ using Cavra.Actors.Application.Operations;
 using Cavra.Actors.Identity;
 using Cavra.Actors.Queries;
 using Cavra.Actors.Wire;
+using Microsoft.AspNetCore.Authorization;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
@@ -17,7 +18,8 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 /// (docs/reference/http-api.md).
 /// </summary>
 internal sealed class EventSockets(
-    Authenticator authenticator,
+    TokenValidator tokens,
+    IAuthorizationService authorization,
     EdgeAudit audit,
     AccountLimits accounts,
     ISessionReader reader,
@@ -79,10 +81,10 @@ internal sealed class EventSockets(
 
     private async Task<SocketEnd> Open(HttpContext context, EventSocket socket)
     {
-        var (caller, fault) = await authenticator.Judge(SocketToken.Of(context), context.RequestAborted);
+        var (caller, fault) = await tokens.ValidateAsync(SocketToken.Of(context), context.RequestAborted);
         if (fault?.Account is { } account)
             await audit.Forbidden(context, account, fault.Code);
-        if (caller is null || !Access.Read.Allows(caller.Actor))
+        if (caller is null || !(await authorization.AuthorizeAsync(caller.ToPrincipal(), AccessPolicies.Read)).Succeeded)
             return SocketEnd.Unauthorized;
         if (!caller.Budget.TryTake(out _))
             return SocketEnd.TryLater;
@@ -106,7 +108,7 @@ internal sealed class EventSockets(
             if (since > head.LastEventSeq) return SocketEnd.BadResume;
             if (head.Ended && since == head.LastEventSeq) return SocketEnd.Done;
             await using var lease = await feeds.Join(head);
-            using var watch = authenticator.Watch(caller);
+            using var watch = tokens.Watch(caller);
             var cursor = new EventCursor(lease.Feed, reader, time, since);
             return await socket.Relay(lease.Feed, cursor, caller.Expires, watch.Refused, lifetime.ApplicationStopping);
         }

@@ -22,7 +22,7 @@ internal static class SocketToken
 
     /// <summary>The token: from the header, else from the subprotocols.</summary>
     public static string? Of(HttpContext context) =>
-        Authenticator.Bearer(context.Request)
+        TokenAuthenticationHandler.ReadBearerToken(context.Request)
         ?? context
             .WebSockets.WebSocketRequestedProtocols.FirstOrDefault(p => p.StartsWith(BearerPrefix, StringComparison.Ordinal))
             ?[BearerPrefix.Length..];

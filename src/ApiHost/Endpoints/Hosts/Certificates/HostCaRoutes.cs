@@ -19,7 +19,7 @@ internal sealed class HostCaRoutes(SshAuthorities authorities, ILoginSigner sign
     /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
-        var group = routes.MapGroup("/api/v1/host-ca").WithMetadata(Access.Admin);
+        var group = routes.MapGroup("/api/v1/host-ca").RequireAuthorization(AccessPolicies.Admin);
         group.Get("", Show, new RouteDoc("List the SSH CA public keys, newest first. There are two keys during a rotation")
         {
             Answer = typeof(HostCaAnswer),

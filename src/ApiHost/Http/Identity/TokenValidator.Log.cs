@@ -1,6 +1,6 @@
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
-internal sealed partial class Authenticator
+internal sealed partial class TokenValidator
 {
     [LoggerMessage(5102, LogLevel.Warning, "Token rejected: {Reason}")]
     private partial void Refused(string reason);

@@ -10,29 +10,21 @@ namespace Cavra.Actors.ApiHost.Http.Identity;
 /// Turns a bearer token into its caller. Verified tokens are kept by their SHA-256 until they expire, so that a request costs one hash; at most
 /// 10,000, then the expired ones go, then all. Tokens of service accounts are looked up each time, for they can be revoked.
 /// </summary>
-internal sealed partial class Authenticator(
+internal sealed partial class TokenValidator(
     TokenReader reader, AccountTokens accounts, RequestBudgets budgets, ISubjectDirectory directory, IOnCallSchedules onCall, TimeProvider time,
-    ILogger<Authenticator> logger)
+    ILogger<TokenValidator> logger)
 {
     private const int MaxKept = 10_000;
     private static readonly TimeSpan SayAgain = TimeSpan.FromSeconds(30);
     private readonly ConcurrentDictionary<TokenHash, Caller> _known = new();
     private readonly ConcurrentDictionary<string, DateTimeOffset> _said = new(StringComparer.Ordinal);
 
-    /// <summary>The token of an <c>Authorization</c> header; null when it is not one bearer token.</summary>
-    public static string? Bearer(HttpRequest request)
-    {
-        var header = request.Headers.Authorization;
-        if (header.Count != 1 || header[0] is not { } value || !value.StartsWith("Bearer ", StringComparison.OrdinalIgnoreCase)) return null;
-        return value[7..].Trim();
-    }
-
     /// <summary>The caller; null when the token is refused.</summary>
-    public async ValueTask<Caller?> Authenticate(string? token, CancellationToken cancellationToken) =>
-        (await Judge(token, cancellationToken)).Caller;
+    public async ValueTask<Caller?> FindCallerAsync(string? token, CancellationToken cancellationToken) =>
+        (await ValidateAsync(token, cancellationToken)).Caller;
 
     /// <summary>The caller, or why the token is refused; neither when there is none.</summary>
-    public async ValueTask<(Caller? Caller, TokenFault? Fault)> Judge(string? token, CancellationToken cancellationToken)
+    public async ValueTask<(Caller? Caller, TokenFault? Fault)> ValidateAsync(string? token, CancellationToken cancellationToken)
     {
         if (string.IsNullOrEmpty(token)) return default;
         if (token.Length > TokenReader.MaxToken) return Refuse(new TokenFault("form", $"is longer than {TokenReader.MaxToken} characters"));

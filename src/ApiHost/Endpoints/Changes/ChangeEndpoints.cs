@@ -1,0 +1,13 @@
+using Cavra.Actors.ApiHost.Http;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Changes;
+
+/// <summary>Registers and maps the endpoints for change notifications.</summary>
+internal static class ChangeEndpoints
+{
+    public static IServiceCollection AddChangeEndpoints(this IServiceCollection services) => services
+        .AddSingleton<ChangeReaders>()
+        .AddHostedService(s => s.GetRequiredService<ChangeReaders>());
+
+    public static void MapChangeEndpoints(this IEndpointRouteBuilder routes) => routes.Activate<ChangeRoutes>().Map(routes);
+}

@@ -1,0 +1,13 @@
+using Cavra.Actors.ApiHost.Http;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
+
+/// <summary>Maps the endpoints for runbooks and their proposals.</summary>
+internal static class RunbookEndpoints
+{
+    public static void MapRunbookEndpoints(this IEndpointRouteBuilder routes)
+    {
+        routes.Activate<RunbookRoutes>().Map(routes);
+        routes.Activate<ProposalRoutes>().Map(routes);
+    }
+}

@@ -1,0 +1,58 @@
+using Cavra.Actors.BreakGlass;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Wire;
+using Microsoft.AspNetCore.Authorization;
+
+namespace Cavra.Actors.ApiHost.Http.Identity;
+
+/// <summary>
+/// Evaluates the requirements of <see cref="AccessPolicies"/> in a fixed order: stopped agents, person, role. It stops at the first failure, which
+/// determines the response and the audit row.
+/// </summary>
+internal sealed class AccessAuthorizationHandler(AccountTokens accounts, IGrainFactory grains) : IAuthorizationHandler
+{
+    public async Task HandleAsync(AuthorizationHandlerContext context)
+    {
+        if (context.User.FindCaller()?.Actor is not { } actor) return;
+        var denial = CheckCallerKind(context.Requirements, actor) ?? await CheckRolesAsync(context.Requirements, actor);
+        if (denial is not null)
+        {
+            context.Fail(denial);
+            return;
+        }
+
+        foreach (var requirement in context.Requirements)
+        {
+            if (requirement is RoleRequirement or PersonRequirement or ToolCallRequirement) context.Succeed(requirement);
+        }
+    }
+
+    private AccessDenial? CheckCallerKind(IEnumerable<IAuthorizationRequirement> requirements, Actor actor)
+    {
+        // A tool can be called with a person's own token, which authentication does not reject while agents are stopped.
+        var isToolCall = requirements.Any(requirement => requirement is ToolCallRequirement);
+        if (isToolCall && accounts.StopOf(actor) is { } stopped) return new(this, stopped.Code, stopped.Problem);
+
+        if (!(isToolCall || actor.IsProgram) || !requirements.Any(requirement => requirement is PersonRequirement)) return null;
+        return new(this, ApiError.PersonRequired, isToolCall
+            ? "This action requires a person. An AI agent cannot perform it on a person's behalf."
+            : "This action requires a person. Service accounts and AI agents cannot perform it, regardless of their roles.");
+    }
+
+    private async ValueTask<AccessDenial?> CheckRolesAsync(IEnumerable<IAuthorizationRequirement> requirements, Actor actor)
+    {
+        // An endpoint's policy follows its group's and is narrower. Check it first, so that the error lists the roles that would work.
+        foreach (var requirement in requirements.OfType<RoleRequirement>().Reverse())
+        {
+            if (requirement.Roles.Any(role => actor.Holds(role)) || await IsAllowedByBreakGlassAsync(requirement, actor)) continue;
+            return new(this, ApiError.Forbidden, $"This action requires one of these roles: {string.Join(", ", requirement.Roles)}.");
+        }
+
+        return null;
+    }
+
+    private async ValueTask<bool> IsAllowedByBreakGlassAsync(RoleRequirement requirement, Actor actor) =>
+        requirement.BreakGlassRole is { } role
+        && actor.Holds(role)
+        && await grains.GetGrain<IBreakGlass>(actor.Tenant.Value).ActiveFor(null) is not null;
+}

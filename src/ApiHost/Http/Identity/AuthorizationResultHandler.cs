@@ -1,0 +1,31 @@
+using Microsoft.AspNetCore.Authentication;
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Authorization.Policy;
+
+namespace Cavra.Actors.ApiHost.Http.Identity;
+
+/// <summary>Passes the caller to the endpoint, or audits the denial and writes a problem document.</summary>
+internal sealed class AuthorizationResultHandler(EdgeAudit audit) : IAuthorizationMiddlewareResultHandler
+{
+    public async Task HandleAsync(RequestDelegate next, HttpContext context, AuthorizationPolicy policy, PolicyAuthorizationResult authorizeResult)
+    {
+        var caller = context.User.FindCaller();
+        if (authorizeResult.Succeeded)
+        {
+            // Set this only on success: ProblemAnswer audits every 403 of a request that has a caller.
+            if (caller is not null) context.Features.Set(caller);
+            await next(context);
+            return;
+        }
+
+        if (authorizeResult.Challenged && policy.AuthenticationSchemes.Count > 0)
+        {
+            await context.ChallengeAsync(TokenAuthenticationHandler.SchemeName);
+            return;
+        }
+
+        var refusal = AccessDenial.ToRefusal(authorizeResult.AuthorizationFailure);
+        if (caller is not null) await audit.Forbidden(context, caller.Actor, refusal.Code);
+        await ProblemAnswer.Write(context, refusal);
+    }
+}

@@ -1,0 +1,29 @@
+using Cavra.Actors.Wire;
+using Microsoft.AspNetCore.Authentication;
+using Microsoft.AspNetCore.Authorization;
+
+namespace Cavra.Actors.ApiHost.Http.Identity;
+
+/// <summary>
+/// Charges a request to its caller's budget before authorization, so that denied requests also count. It sets <see cref="HttpContext.User"/>, and
+/// leaves a missing or invalid token to the authorization middleware.
+/// </summary>
+internal sealed class RateLimitMiddleware(RequestDelegate next, EdgeAudit audit)
+{
+    public async Task InvokeAsync(HttpContext context)
+    {
+        var requiresToken = context.GetEndpoint()?.Metadata.GetMetadata<AuthorizationPolicy>()?.AuthenticationSchemes.Count > 0;
+        var principal = requiresToken ? (await context.AuthenticateAsync(TokenAuthenticationHandler.SchemeName)).Principal : null;
+        if (principal is not null) context.User = principal;
+
+        if (principal?.FindCaller() is { } caller && !caller.Budget.TryTake(out var seconds))
+        {
+            context.Response.Headers.RetryAfter = seconds.ToString(CultureInfo.InvariantCulture);
+            audit.RateLimited(context, caller.Actor);
+            await ProblemAnswer.Write(context, ApiError.RateLimited, "You have exceeded the request rate limit.");
+            return;
+        }
+
+        await next(context);
+    }
+}

@@ -1,0 +1,45 @@
+using Cavra.Actors.ApiHost.Tests.Support;
+using Cavra.Actors.Notifications.Egress;
+using Cavra.Actors.Silo.Hosting;
+using Cavra.Actors.Testing.Receivers;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cavra.Actors.ApiHost.Tests.Hosting;
+
+[Collection(ApiCollection.Name)]
+public sealed class HttpClientServicesTests(ApiFixture fixture)
+{
+    [Theory]
+    [InlineData("KeyRing", true, true)]
+    [InlineData("HostSourceReader", false, true)]
+    [InlineData("ObjectArchive", false, false)]
+    [InlineData("PagerDutySchedules", false, false)]
+    [InlineData("NotificationSender", false, false)]
+    [InlineData("AssuranceConnectors", false, false)]
+    [InlineData("ChangeRecordReader", false, false)]
+    [InlineData("a library's client", true, true)]
+    public void NamedClient_HasItsTransportSettings_AndNoLoggingHandler(string name, bool followsRedirects, bool usesProxy)
+    {
+        var outermost = fixture.Host.Api.Services.GetRequiredService<IHttpMessageHandlerFactory>().CreateHandler(name);
+
+        // The factory's own wrapper must be the only handler in front of the transport.
+        var transport = outermost.ShouldBeAssignableTo<DelegatingHandler>()!.InnerHandler.ShouldBeOfType<SocketsHttpHandler>();
+        (transport.AllowAutoRedirect, transport.UseProxy).ShouldBe((followsRedirects, usesProxy));
+    }
+
+    [Theory]
+    [InlineData("PagerDutySchedules")]
+    [InlineData("NotificationSender")]
+    [InlineData("AssuranceConnectors")]
+    [InlineData("ChangeRecordReader")]
+    public async Task GuardedClient_RefusesAPrivateAddressThatIsNotAllowed(string name)
+    {
+        await using var receiver = await StandInReceiver.Start();
+        using var client = fixture.Host.Api.Services.CreateHttpClient(name);
+
+        var error = await Should.ThrowAsync<HttpRequestException>(() => client.GetAsync(new Uri(receiver.Address)));
+
+        error.InnerException.ShouldBeOfType<EgressRefusedException>();
+        receiver.All.ShouldBeEmpty();
+    }
+}
