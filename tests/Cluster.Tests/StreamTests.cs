@@ -40,7 +40,8 @@ public sealed class StreamTests(SharedCluster shared) : IClassFixture<SharedClus
         foreach (var reader in readers) ChangeReader.Publish(_cluster.Servers.Silos[0], reader.Tenant, reader.Tenant.Value);
 
         foreach (var reader in readers) await reader.WaitForAsync(reader.Tenant.Value);
-        foreach (var reader in readers) reader.Received.ShouldBe([reader.Tenant.Value]);
+        // Ignore late changes from the audit schedule test, which uses the same tenants.
+        foreach (var reader in readers) reader.Received.Intersect(HexadecimalTenants).ShouldBe([reader.Tenant.Value]);
         HexadecimalTenants.Select(tenant => $"events/changes/{tenant}").ShouldBeSubsetOf(await ReadStoredKeysAsync());
     }
 
