@@ -12,14 +12,14 @@ internal static class AccountAdd
         var name = AccountCommands.Kind.Name();
         var kind = new Option<string>("--kind")
         {
-            Description = "Account type: a program or an AI agent",
+            Description = "Account type: automation (a script or pipeline) or an AI agent",
             DefaultValueFactory = _ => "account",
             HelpName = "account|agent",
         };
         kind.AcceptOnlyFromAmong("account", "agent");
         var owner = new Option<string?>("--owner")
         {
-            Description = "Person responsible for the account, who cannot approve its runs (default: you)",
+            Description = "Account owner (default: you). The owner cannot approve the account's runs.",
             HelpName = "NAME",
         };
         var team = new Option<string?>("--team") { Description = "Team to contact about the account", HelpName = "NAME" };

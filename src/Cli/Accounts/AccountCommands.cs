@@ -102,7 +102,7 @@ internal static class AccountCommands
     private static Option<string> Reason() =>
         new("--reason")
         {
-            Description = "Reason, included in the error for each blocked request",
+            Description = "Reason to include in the error message for each blocked request",
             Required = true,
             HelpName = "TEXT",
         };

@@ -53,10 +53,14 @@ internal static class ApprovalCommands
         var step = new Option<int?>("--step", "-s") { Description = "Step number (optional if only one approval is pending)", HelpName = "N" };
         var notes = new Option<string?>("--notes", "-n") { Description = "Comment to record with the decision", HelpName = "TEXT" };
         var role = new Option<string?>("--role") { Description = "Role or group to act as, if you have several", HelpName = "ROLE" };
-        var approval = new Option<string?>("--approval-id") { Description = "Apply the decision only to this approval", HelpName = "ID" };
+        var approval = new Option<string?>("--approval-id")
+        {
+            Description = "Approve or reject only the approval request with this ID",
+            HelpName = "ID",
+        };
         var digest = new Option<string?>("--digest")
         {
-            Description = "Apply the decision only if the step still has this digest",
+            Description = "Approve or reject only if the step is unchanged and still matches this digest (hash)",
             HelpName = "SHA256",
         };
         var command = new Command(verb, description) { id, step, notes, role, approval, digest };

@@ -12,7 +12,7 @@ internal static class AssuranceCommands
     private const string Audits = Drills + "/acknowledgements/audit-delivery";
 
     internal static Command Create(CliContext context) =>
-        new("assurance", "Manage rollback drills and audit delivery retries")
+        new("assurance", "Manage rollback drills and retry failed deliveries of audit reports")
         {
             Health(context),
             ScheduleCommand.Create(context),
@@ -23,7 +23,8 @@ internal static class AssuranceCommands
         };
 
     private static Command Health(CliContext context) =>
-        new Command("health", "Show the audit retry worker's health and recommended actions").Acting(context, "viewer", async call =>
+        new Command("health",
+            "Show the health of the worker that retries failed audit deliveries, with recommended actions").Acting(context, "viewer", async call =>
         {
             var health = await call.Api.GetAsync(Audits + "/worker-health", call.Stop);
             if (call.Printer.WroteJson(health))
@@ -178,7 +179,7 @@ internal static class AssuranceCommands
 
     private static Command RunWorker(CliContext context)
     {
-        var live = new Option<bool>("--live") { Description = "Perform the accepted retries" };
+        var live = new Option<bool>("--live") { Description = "Send the retries that have been accepted, instead of doing a dry run" };
         var interval = new Option<int>("--interval")
         {
             Description = "Minutes between automatic runs of the retry worker",
@@ -186,7 +187,7 @@ internal static class AssuranceCommands
             HelpName = "N",
         };
         var disable = new Option<bool>("--disable") { Description = "Disable the retry worker's schedule" };
-        return new Command("run-worker", "Run the audit retry worker (a dry run unless you pass --live)") { live, interval, disable }.Acting(
+        return new Command("run-worker", "Retry failed audit deliveries (a dry run unless you pass --live)") { live, interval, disable }.Acting(
             context,
             "operator",
             async call =>

@@ -11,7 +11,7 @@ internal static class SaasCommands
 {
     internal static Command Create(CliContext context)
     {
-        var contract = new Command("contract", "Print the public SaaS contract");
+        var contract = new Command("contract", "Print the public API contract for the SaaS service");
         contract.SetAction(_ => Print(context, SaasContract.Description));
         return new Command("saas", "Print SaaS contract requests and responses")
         {
@@ -24,7 +24,7 @@ internal static class SaasCommands
     private static Command Handoff(CliContext context)
     {
         var fields = new Fields();
-        var command = new Command("worker-handoff", "Print the request and response for a worker handoff")
+        var command = new Command("worker-handoff", "Print the request and response for handing workers over to the SaaS service")
         {
             fields.Tenant,
             fields.Text("--requested-by", "requested_by"),
@@ -46,7 +46,7 @@ internal static class SaasCommands
     private static Command Automation(CliContext context)
     {
         var fields = new Fields();
-        var command = new Command("operating-automation", "Print the request and response for operating automation")
+        var command = new Command("operating-automation", "Print the request and response for automating SaaS operations")
         {
             fields.Tenant,
             fields.Text("--requested-by", "requested_by"),

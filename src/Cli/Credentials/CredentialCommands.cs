@@ -111,13 +111,14 @@ internal static class CredentialCommands
     }
 
     private static Command Rekey(CliContext context) =>
-        new Command("rekey", "Re-encrypt all credentials with the newest key (see docs/guides/credentials.md)").Acting(context, "admin", async call =>
+        new Command("rekey",
+            "Re-encrypt all credentials with the newest key (see docs/guides/installation-key.md)").Acting(context, "admin", async call =>
         {
             var done = await call.Api.PostAsync("/api/v1/admin/rekey", _ => { }, RunStart.NewKey(), call.Stop);
             var left = done.GetProperty("left").GetInt32();
             if (call.Printer.Json) call.Printer.Document(done);
             else call.Printer.Line($"Re-encrypted {done.Text("sealed")} values with key {done.Text("key_id")}.");
-            if (left == 0) call.Printer.Remark("Each server now needs only the last line of the key file.");
+            if (left == 0) call.Printer.Remark("You can now remove the older keys from each server's key file. Keep only the last line.");
             else throw new CliFailureException(
                 $"{left} values could not be decrypted with this server's key file. See the server log for their IDs.");
             return ExitCodes.Ok;

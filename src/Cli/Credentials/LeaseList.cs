@@ -10,7 +10,7 @@ internal static class LeaseList
     internal static Command Create(CliContext context)
     {
         var run = new Option<long?>("--run") { Description = "Filter by run", HelpName = "ID" };
-        var gaps = new Option<bool>("--gaps") { Description = "Show only leases whose revocation is unconfirmed, including those in use" };
+        var gaps = new Option<bool>("--gaps") { Description = "Show only leases that are not confirmed as revoked, including active leases" };
         var command = new Command("leases", "List the latest 200 credential leases, or all that match --run or --gaps") { run, gaps };
         return command.Acting(context, "operator", async call =>
         {
@@ -18,7 +18,7 @@ internal static class LeaseList
             var path = "/api/v1/credentials/leases?limit=200" + filter;
             return call.Printer.Page(
                 filter.Length > 0 ? await WholeList.Read(call, path) : await call.Api.GetAsync(path, call.Stop),
-                call.Value(gaps) ? "no gaps: every revocation is confirmed" : "no leases",
+                call.Value(gaps) ? "all credential leases are confirmed as revoked" : "no leases",
                 new Column("RUN", "session_id"),
                 new Column("STEP", lease => lease.Text("step_number") + (lease.IsTrue("is_rollback") ? " (rollback)" : "")),
                 new Column("CREDENTIAL", "credential_id"),

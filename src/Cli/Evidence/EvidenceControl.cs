@@ -45,7 +45,7 @@ internal static class EvidenceControl
         return command;
     }
 
-    internal static Option<bool> Proof() => new("--proof") { Description = "Also list the items that passed, with their evidence" };
+    internal static Option<bool> Proof() => new("--proof") { Description = "Also list the checks that passed, with their evidence" };
 
     /// <summary>Prints what a control found in a file that was checked.</summary>
     internal static int Answer(Printer printer, Control control, CheckResult checkedFile, bool withProof)
@@ -80,7 +80,7 @@ internal static class EvidenceControl
         var runs = $"runs checked: {control.Runs}{(control.Environment is { } environment ? $" in {environment}" : "")}";
         printer.Line($"{control.Question} {(control.Holds ? "YES" : "NO")} ({totals}; {runs})");
         if (!withProof && control.Answers.Count > wrong.Count)
-            printer.Remark("To see the evidence for the items that passed, add --proof or -o json.");
+            printer.Remark("To see the evidence for the checks that passed, add --proof or -o json.");
     }
 
     private static void Table(Printer printer, IEnumerable<ControlAnswer> answers)

@@ -21,7 +21,7 @@ internal sealed class EvidenceTrust(CliContext context)
     private readonly Option<string[]> _anchors = new("--anchor")
     {
         Description =
-            "Anchor file to compare against: anchors/anchor.log in the data directory, or a saved anchor.json (repeatable)",
+            "File of signed checkpoints to verify against: anchors/anchor.log in the data directory, or a saved anchor.json (repeatable)",
         HelpName = "FILE",
     };
 

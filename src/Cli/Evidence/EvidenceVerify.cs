@@ -52,7 +52,8 @@ internal static class EvidenceVerify
     {
         Verdict.Intact => $"intact, signed with key {result.KeyId}",
         Verdict.Tampered => "TAMPERED",
-        Verdict.Unlisted => "POSSIBLY INCOMPLETE: each bundle is intact, but a run may be missing. Export the archive again with this release",
+        Verdict.Unlisted =>
+            "POSSIBLY INCOMPLETE: each bundle is intact, but a run may be missing. Export the archive again with this version of Cavra",
         Verdict.Unreadable => "UNREADABLE: the file is truncated or is not an evidence bundle. Download it again",
         _ => "NOT TRUSTED: nothing further was checked",
     };

@@ -16,7 +16,7 @@ internal static class HookAdd
         var name = HookCommands.Kind.Name();
         var file = new Option<string?>("--file", "-f")
         {
-            Description = "JSON file with the kind and rules, or - for standard input (see docs/guides/webhooks.md)",
+            Description = "JSON file with the webhook's provider kind and rules, or - for standard input (see docs/guides/webhooks.md)",
             HelpName = "FILE",
         };
         var kind = new Option<string?>("--kind")

@@ -10,7 +10,8 @@ internal static class HookWaiting
     internal static Command List(CliContext context)
     {
         var name = HookCommands.Kind.Name();
-        var command = new Command("waiting", "List the alerts queued by a webhook's limits, in start order") { name };
+        var command = new Command("waiting",
+            "List the alerts that are queued because a webhook reached its limits, in the order they will run") { name };
         return command.Acting(context, "viewer", async call => call.Printer.Page(
             await WholeList.Read(call, Path(call.Value(name)) + "?limit=200"),
             "no queued alerts",
@@ -24,11 +25,11 @@ internal static class HookWaiting
     internal static Command Drop(CliContext context)
     {
         var name = HookCommands.Kind.Name();
-        var command = new Command("drop", "Discard all alerts queued by a webhook's limits") { name };
+        var command = new Command("drop", "Discard all queued alerts for a webhook") { name };
         return command.Acting(context, "admin", async call =>
         {
             var dropped = await call.Api.DeleteAsync(Path(call.Value(name)), call.Stop);
-            return call.Printer.Answer(dropped, $"{dropped.Text("count")} waiting alerts dropped");
+            return call.Printer.Answer(dropped, $"{dropped.Text("count")} queued alerts discarded");
         });
     }
 

@@ -100,7 +100,7 @@ internal static class HostCheck
             var lines = right.Lines(host);
             foreach (var line in lines) call.Printer.Line(line);
             if (lines.Count == 0)
-                call.Printer.Line("# no rule can allow exactly this command; put it in a root-owned script and allow that script instead");
+                call.Printer.Line("# a sudoers rule cannot match this exact command; put it in a root-owned script and allow that script instead");
         }
 
         if (problem.Length > 0)

@@ -44,7 +44,7 @@ internal static class HostCommands
         var environment = Environment("Filter by environment");
         var source = new Option<string?>("--source") { Description = "Filter by import source", HelpName = "NAME" };
         var text = new Option<string?>("--text") { Description = "Filter by text in the name or address", HelpName = "TEXT" };
-        var missing = new Option<bool>("--missing") { Description = "Show only hosts that their import source no longer lists" };
+        var missing = new Option<bool>("--missing") { Description = "Show only hosts that are no longer in the source they were imported from" };
         var command = new Command("list", "List hosts") { labels, environment, source, text, missing };
         return command.Acting(context, "viewer", async call =>
         {

@@ -32,7 +32,7 @@ internal static class HostFileImport
         var user = new Option<string?>("--user") { Description = "Default SSH user for hosts that do not specify one in the file", HelpName = "USER" };
         var key = new Option<string?>("--key")
         {
-            Description = "Private key credential for hosts that do not have one yet",
+            Description = "ID of the SSH key credential to use for hosts that have no key yet",
             HelpName = "CREDENTIAL",
         };
         var adopt = new Option<bool>("--adopt") { Description = "Take over hosts that were added manually or from another source" };

@@ -33,7 +33,7 @@ internal static partial class CommandInput
     internal static string Attach(string command, byte[] input)
     {
         var text = Utf8.IsValid(input) ? Encoding.UTF8.GetString(input) : null;
-        if (text is null || text.Any(c => char.IsControl(c) && c is not ('\n' or '\t' or '\r'))) throw Refuse("it is not text");
+        if (text is null || text.Any(c => char.IsControl(c) && c is not ('\n' or '\t' or '\r'))) throw Refuse("the data is not text");
         if (WrittenSecret.Find(text).FirstOrDefault() is { } secret)
             throw Refuse($"line {secret.Line} contains a secret, which would be visible to anyone who can view the run", "Use a runbook with a credential");
         if (command.StartsWith("#!", StringComparison.Ordinal)) throw Refuse("a script that starts with #! cannot take input");
@@ -43,7 +43,7 @@ internal static partial class CommandInput
             ? $"{target} <<'{Delimiter}'\n{text}{Delimiter}"
             : $"printf '%b' '{Escape(text)}' | {target}";
         return attached.Length <= AdHocCommand.MaxText ? attached : throw Refuse(
-            $"it would make the command longer than {AdHocCommand.MaxText} characters");
+            $"the data would make the command longer than {AdHocCommand.MaxText} characters");
     }
 
     /// <summary>The error for input that cannot be delivered.</summary>

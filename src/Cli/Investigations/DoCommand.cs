@@ -22,7 +22,7 @@ internal sealed class DoCommand
     };
     private readonly Option<long?> _run = new("--run")
     {
-        Description = "Inspect the hosts of this paused run instead of using an investigation",
+        Description = "ID of a paused run whose hosts you want to inspect (used instead of an investigation)",
         HelpName = "ID",
     };
     private readonly Option<string[]> _hosts = new("--hosts")
@@ -45,7 +45,11 @@ internal sealed class DoCommand
         Description = "Input for the --use runbook (repeatable)",
         HelpName = "NAME=VALUE",
     };
-    private readonly Option<string?> _comment = new("--comment") { Description = "Add a comment instead of running a command", HelpName = "TEXT" };
+    private readonly Option<string?> _comment = new("--comment")
+    {
+        Description = "Add a comment to the investigation instead of running a command",
+        HelpName = "TEXT",
+    };
     private readonly Option<bool> _noStdin = new("--no-stdin", "-n") { Description = "Do not read standard input or send it to the command" };
 
     internal static Command Create(CliContext context)
@@ -88,11 +92,11 @@ internal sealed class DoCommand
         var piped = stdin is null ? [] : await stdin.ReadAsync(call.Stop);
         if (piped is null)
         {
-            call.Printer.Remark("no data arrived on standard input, so the command runs without it; add --no-stdin to skip this wait");
+            call.Printer.Remark("no data arrived on standard input, so the command runs without input; add --no-stdin to avoid waiting for it");
         }
         else if (piped.Length > 0)
         {
-            command = CommandInput.Attach(command ?? throw CommandInput.Refuse("runbook steps do not read it"), piped);
+            command = CommandInput.Attach(command ?? throw CommandInput.Refuse("runbook steps cannot read standard input"), piped);
             call.Printer.Remark($"sending {piped.Length} bytes of standard input as part of the command; anyone who can view the run can read this data");
         }
 
@@ -169,7 +173,8 @@ internal sealed class DoCommand
         try
         {
             await call.Api.PostAsync(
-                RunCommands.Path(watched.Id, "/cancel"), json => json.WriteString("reason", "its standard input arrived too late"), RunStart.NewKey(), call.Stop);
+                RunCommands.Path(watched.Id, "/cancel"),
+                json => json.WriteString("reason", "standard input arrived after the command was submitted"), RunStart.NewKey(), call.Stop);
         }
         catch (CliFailureException error)
         {

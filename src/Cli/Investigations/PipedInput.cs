@@ -57,17 +57,17 @@ internal sealed class PipedInput
                     .AsTask().WaitAsync(EndTimeout, _context.Time, cancellationToken);
             }
 
-            return length <= MaxBytes ? _buffer[..length] : throw CommandInput.Refuse($"it is larger than {MaxBytes / 1024} KiB");
+            return length <= MaxBytes ? _buffer[..length] : throw CommandInput.Refuse($"the data is larger than {MaxBytes / 1024} KiB");
         }
         catch (TimeoutException)
         {
-            throw CommandInput.Refuse($"it did not end within {EndTimeout.TotalSeconds:0} s");
+            throw CommandInput.Refuse($"the stream did not end within {EndTimeout.TotalSeconds:0} s");
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             // nohup replaces standard input with a descriptor that cannot be read.
             if (Arrival.IsFaulted) return [];
-            throw CommandInput.Refuse($"it cannot be read ({error.Message})");
+            throw CommandInput.Refuse($"the stream cannot be read ({error.Message})");
         }
     }
 

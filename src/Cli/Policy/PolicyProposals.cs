@@ -31,7 +31,7 @@ internal static class PolicyProposals
     {
         var file = new Argument<string>("FILE") { Description = "Policy file" };
         var reason = new Option<string>("--reason", "-r") { Description = "Reason for the change", HelpName = "TEXT", Required = true };
-        var command = new Command("propose", "Propose a policy, which takes effect when another admin accepts it") { file, reason };
+        var command = new Command("propose", "Propose a policy change, which takes effect when another admin accepts it") { file, reason };
         return command.Acting(context, "admin", async call =>
         {
             var text = await PolicyCommands.Text(context, call.Value(file)!, call.Stop);

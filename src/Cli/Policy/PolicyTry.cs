@@ -13,7 +13,7 @@ internal static class PolicyTry
         var file = new Argument<string>("FILE") { Description = "Policy file" };
         var since = new Option<TimeSpan>("--since")
         {
-            Description = "Period of past runs to evaluate",
+            Description = "How far back to evaluate past runs, such as 90d",
             HelpName = "DURATION",
             DefaultValueFactory = _ => TimeSpan.FromDays(90),
             CustomParser = result =>

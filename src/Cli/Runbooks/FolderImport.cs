@@ -31,8 +31,8 @@ internal static class FolderImport
         RunbookImport.List(context, path, made.Missing);
         if (made.Missing.Count(m => m.IsOpen) is > 0 and var open)
             context.Error.WriteLine(
-                $"{path}: {open} of these affect{(open == 1 ? "s" : "")} what runs. Resolve and delete each runbook's {OpenPoint.Field} before you "
-                    + "save it.");
+                $"{path}: {open} of these items affect{(open == 1 ? "s" : "")} what runs. In each runbook, resolve and delete the entries under "
+                    + $"{OpenPoint.Field} before you save it.");
         context.Out.WriteLine(SafeText.Line($"{made.Files.Count} files written to {target}. Next, run these commands in that directory:"));
         foreach (var next in made.Next) context.Out.WriteLine(SafeText.Line($"  {next}"));
         return made.Missing.Count == 0 ? ExitCodes.Ok : RunbookImport.PartsMissing;

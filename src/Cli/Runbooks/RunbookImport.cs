@@ -45,8 +45,8 @@ internal static partial class RunbookImport
             List(context, path, made.Missing);
             if (made.Missing.Count(m => m.IsOpen) is > 0 and var open)
                 context.Error.WriteLine(
-                    $"{path}: {open} of these affect{(open == 1 ? "s" : "")} what runs. Resolve and delete the runbook's {OpenPoint.Field} before "
-                        + "you save it.");
+                    $"{path}: {open} of these items affect{(open == 1 ? "s" : "")} what runs. Resolve and delete the entries under "
+                        + $"{OpenPoint.Field} before you save the runbook.");
             foreach (var used in made.Uses)
                 context.Error.WriteLine($"{path}: uses {used}, which was not checked. Import and save that job first.");
             return made.Missing.Count == 0 ? ExitCodes.Ok : PartsMissing;

@@ -46,7 +46,7 @@ internal static class RunbookLifeCommands
         call.Printer.Line($"{answer.Text("runbook_id")} {answer.Text("state")}");
         foreach (var user in answer.Items("used_by").Select(JsonRead.Shown))
             call.Printer.Remark(user.StartsWith("runbook ", StringComparison.Ordinal)
-                ? $"still used by {user}, which keeps its copy of the steps but cannot be saved again until the reference is removed"
+                ? $"still used by {user}, which keeps its own copy of the steps; remove the reference before you save that runbook again"
                 : $"still referenced by {user}, whose runs will be rejected");
     }
 

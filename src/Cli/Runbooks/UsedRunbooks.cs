@@ -10,8 +10,9 @@ internal static class UsedRunbooks
 {
     internal static Command Refresh(CliContext context)
     {
-        var ids = new Argument<string[]>("RUNBOOK") { Description = "IDs of runbooks that use other runbooks", Arity = ArgumentArity.OneOrMore };
-        var command = new Command("refresh", "Update runbooks to the latest versions of the runbooks they use") { ids };
+        var ids = new Argument<string[]>("RUNBOOK") { Description = "IDs of the runbooks to update", Arity = ArgumentArity.OneOrMore };
+        var command = new Command("refresh",
+            "Refresh reused steps\nSaves each runbook again with the latest version of every runbook that it includes with `use`.") { ids };
         return command.Acting(context, "admin", async call =>
         {
             foreach (var id in call.Value(ids))

@@ -17,7 +17,11 @@ internal static class RunAnswer
             HelpName = "TEXT",
         };
         var step = new Option<int?>("--step", "-s") { Description = "Step number (default: the step that is waiting for an answer)", HelpName = "N" };
-        var question = new Option<long?>("--question") { Description = "Submit the answer only if this question is still open", HelpName = "ID" };
+        var question = new Option<long?>("--question")
+        {
+            Description = "Submit the answer only if the question with this ID is still open",
+            HelpName = "ID",
+        };
         var value = new Option<string[]>("--value") { Description = "Value requested by the question (repeatable)", HelpName = "NAME=VALUE" };
         var couldNot = new Option<string?>("--could-not") { Description = "Mark the step as failed, with this reason", HelpName = "TEXT" };
         var notes = new Option<string?>("--notes") { Description = "Comment to record with the answer", HelpName = "TEXT" };

@@ -36,7 +36,8 @@ internal sealed class RunRequest
 
     private readonly Option<string?> _emergency = new("--emergency")
     {
-        Description = "Reason for an emergency change while you are on call. Skips approval, notifies others and requires a review afterwards.",
+        Description = "Start an emergency change with this reason (on-call engineers only). Skips approval, sends notifications "
+            + "and requires a later review.",
         HelpName = "REASON",
     };
 

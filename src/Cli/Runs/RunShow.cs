@@ -18,7 +18,7 @@ internal static class RunShow
     internal static Command Create(CliContext context)
     {
         var id = RunCommands.Id();
-        var at = new Option<long?>("--at") { Description = "Show the run as it was after this event", HelpName = "EVENT" };
+        var at = new Option<long?>("--at") { Description = "Show the state of the run as of this event ID", HelpName = "EVENT" };
         var exitStatus = RunWatch.ExitStatus();
         var command = new Command("show", "Show a run's steps, approvals and recent output") { id, at, exitStatus };
         return command.Acting(context, "viewer", async call =>
@@ -37,7 +37,7 @@ internal static class RunShow
             ("ticket", session.Text("ticket_id")),
             ("runbook", $"{session.Text("runbook_id")} version {session.Text("runbook_version")}"),
             ("state", State(session, StateNames.FormatRun) + By(session)),
-            ("waiting for", AwaitsPeople(session) ? "a person; other runs can use its worker slot in the meantime" : ""),
+            ("waiting for", AwaitsPeople(session) ? "a person (meanwhile, other runs can use this run's worker slot)" : ""),
             ("profile", $"{session.Text("environment_profile")}, approvals {session.Text("validation_mode")}"),
             ("worker", session.Text("worker_id")),
             ("by", session.Text("requested_by")),

@@ -12,7 +12,7 @@ internal static class RunStart
         var request = new RunRequest();
         var key = new Option<string?>("--idempotency-key")
         {
-            Description = "Key that makes retries safe: repeating the request returns the same run",
+            Description = "Idempotency key. Repeating a request with the same key returns the existing run.",
             HelpName = "KEY",
         };
         var watch = new Option<bool>("--watch", "-w") { Description = "Watch the run until it finishes (Ctrl-C stops watching, not the run)" };

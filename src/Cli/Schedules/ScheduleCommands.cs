@@ -70,7 +70,7 @@ internal static class ScheduleCommands
         var name = Kind.Name();
         name.Arity = ArgumentArity.ZeroOrOne;
         var rule = new ScheduleRule();
-        var command = new Command("next", "Show the next ten run times for a schedule or an unsaved rule") { name };
+        var command = new Command("next", "Show the next ten run times for a saved schedule, or preview a cron expression or interval") { name };
         rule.AddTo(command);
         return command.Acting(context, "operator", async call =>
         {
@@ -84,7 +84,7 @@ internal static class ScheduleCommands
     private static Command Run(CliContext context)
     {
         var name = Kind.Name();
-        var command = new Command("run", "Start a scheduled run now under your identity, even if the schedule is paused") { name };
+        var command = new Command("run", "Run a schedule now with you as the requester, even if the schedule is paused") { name };
         return command.Acting(context, "operator", async call =>
         {
             var run = await call.Api.PostAsync(Kind.Path(call.Value(name)) + "/run", static _ => { }, Guid.NewGuid().ToString("N"), call.Stop);

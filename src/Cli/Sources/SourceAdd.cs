@@ -42,7 +42,11 @@ internal static class SourceAdd
             HelpName = "ENVIRONMENT",
         };
         var user = new Option<string?>("--user") { Description = "Default SSH user for hosts that do not specify one in the inventory file", HelpName = "USER" };
-        var key = new Option<string?>("--key") { Description = "Private key credential for hosts that do not have one yet", HelpName = "CREDENTIAL" };
+        var key = new Option<string?>("--key")
+        {
+            Description = "ID of the SSH key credential to use for hosts that have no key yet",
+            HelpName = "CREDENTIAL",
+        };
         var policy = new Option<string?>("--policy")
         {
             Description = "Path of a policy file in the repository; an admin must accept each change",

@@ -58,7 +58,7 @@ internal static class SourceCommands
             ("commit", Commit(source, "state.commit")), ("taken", source.Time("state.taken_at")), ("runbooks", source.Text("state.runbooks")),
             ("hosts", source.Text("inventory").Length > 0 ? $"{source.Text("state.hosts")} in {source.Text("inventory")}" : ""),
             ("policy", source.Text("state.policy_proposal") is { Length: > 0 } waits ?
-                $"a change is waiting for an admin: {waits}" : source.Text("policy")),
+                $"a policy change is waiting for an admin to accept it: {waits}" : source.Text("policy")),
             ("skipped", string.Join(", ", left.Select(JsonRead.Shown))),
             ("updated", $"{source.Time("updated_at")} by {source.Text("updated_by")}"));
         if (source.At("state.problem") is not { ValueKind: JsonValueKind.Object } problem) return;

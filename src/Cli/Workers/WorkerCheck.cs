@@ -15,11 +15,11 @@ internal static class WorkerCheck
     {
         var check = new Option<bool>("--check")
         {
-            Description = "Check which worker features this machine supports and list any missing requirements",
+            Description = "Check which worker features this machine supports, and list any missing requirements",
         };
         var access = new Option<string?>("--host-access")
         {
-            Description = "Option to pass to the worker for --check",
+            Description = "Option to pass to the worker process when you use --check",
             HelpName = "none|read|services",
         };
         access.AcceptOnlyFromAmong("none", "read", "services");

@@ -14,8 +14,8 @@ internal static class WorkerCommands
         {
             List(context),
             Show(context),
-            Steer(context, "drain", "Stop assigning work to a worker and let its current work finish"),
-            Steer(context, "undrain", "Resume assigning work to a drained worker"),
+            Steer(context, "drain", "Stop assigning runs to a worker and let its active runs finish"),
+            Steer(context, "undrain", "Resume assigning runs to a drained worker"),
             Steer(
                 context,
                 "unregister",

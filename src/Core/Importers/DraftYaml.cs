@@ -69,7 +69,8 @@ internal sealed partial class DraftYaml
         if (!_withPoints) return;
         _text.Append(indent).Append(OpenPoint.Field).Append(":\n");
         var shown = points.Count <= OpenPoint.Most ? points
-            : [.. points.Take(OpenPoint.Most - 1), $"{points.Count - OpenPoint.Most + 1} more: import the file again to see them"];
+            : [.. points.Take(OpenPoint.Most - 1),
+                $"{points.Count - OpenPoint.Most + 1} more items are not listed: import the file again to see them"];
         foreach (var point in shown) _text.Append(indent).Append("  - ").Append(Word(Line(point, OpenPoint.MaxLength))).Append('\n');
     }
 

@@ -84,7 +84,7 @@ public sealed class HookCommandTests
         (await cli.RunAsync("hook", "drop", "disks")).ShouldBe(0, cli.Error);
 
         cli.Out.ShouldContain("INC-web-1");
-        cli.Out.ShouldContain("1 waiting alerts dropped");
+        cli.Out.ShouldContain("1 queued alerts discarded");
     }
 
     [Fact]

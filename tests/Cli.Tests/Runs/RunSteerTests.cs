@@ -230,7 +230,7 @@ public sealed class RunSteerTests
         using var cli = new CliRun(api);
 
         (await cli.RunAsync("run", "show", "7")).ShouldBe(0, cli.Error);
-        cli.Out.ShouldContain("a person; other runs can use its worker slot");
+        cli.Out.ShouldContain("a person (meanwhile, other runs can use this run's worker slot)");
         (await cli.RunAsync("run", "why", "7")).ShouldBe(0, cli.Error);
         cli.Out.ShouldContain("people: approval a-1");
     }

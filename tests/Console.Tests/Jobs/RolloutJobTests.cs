@@ -35,7 +35,7 @@ public sealed class RolloutJobTests(ConsoleFixture fixture)
         await person.SeesState("Paused");
         (await clicks.Count()).ShouldBe(2);
 
-        await Say(person, "Resume", "The run continues on host-2 and host-3. Hosts that have finished are not run again.");
+        await Say(person, "Resume", "The run continues on host-2 and host-3. Steps are not repeated on hosts that have finished.");
         await Let(hosts, "host-2");
         await Let(hosts, "host-3");
         await person.SeesState("Completed");

@@ -82,7 +82,7 @@ public sealed class ToolTests : IDisposable
             "1.4.0.3",
             "1.4.1",
             "1.4.1.1",
-            "cavra: version 1.4.1, without the number of commits: the clone is shallow (git fetch --unshallow)",
+            "cavra: using version 1.4.1 without the commit count, because the clone is shallow (to fix this, run git fetch --unshallow)",
             "1.4.1",
         ]);
     }
@@ -90,11 +90,11 @@ public sealed class ToolTests : IDisposable
     [Theory]
     [InlineData("", "--output is missing")]
     [InlineData("--output", "--output needs a value")]
-    [InlineData("--output x --only rpm", "--only takes tool, tarball, deb, chart, notes and sbom")]
-    [InlineData("--output x --since v0.0", "--since names no tag or commit")]
-    [InlineData("--output x --sign none", "--sign names no file")]
-    [InlineData("--output x --architecture mips", "--architecture takes x64 and arm64")]
-    [InlineData("--output x --version 1.0-beta", "--version takes three or four numbers")]
+    [InlineData("--output x --only rpm", "--only must be a comma-separated list of: tool, tarball, deb, chart, notes, sbom")]
+    [InlineData("--output x --since v0.0", "--since is not a tag or commit")]
+    [InlineData("--output x --sign none", "cannot read the --sign key file")]
+    [InlineData("--output x --architecture mips", "--architecture must be x64, arm64 or x64,arm64")]
+    [InlineData("--output x --version 1.0-beta", "--version must be three or four numbers")]
     [InlineData("--outptu x", "unknown argument: --outptu")]
     public async Task Package_WrongArguments_AreNamedAndNothingIsMade(string arguments, string says)
     {

@@ -18,7 +18,7 @@ internal static class ClusterCommand
         var silos = Count("--silos", "Number of silos (servers that hold run state)");
         var apis = Count("--apis", "Number of API hosts");
         var workers = Count("--workers", "Number of local workers");
-        var engines = Count("--engines", "Number of servers with the worker role, which run steps as cluster clients", least: 0, whenAbsent: 0);
+        var engines = Count("--engines", "Number of additional workers to run as server processes with the worker role", least: 0, whenAbsent: 0);
         var transport = CreateTransportOption();
         var config = new Option<string?>("--config") { Description = "JSON settings file; environment variables take precedence", HelpName = "FILE" };
         var command = new Command(
@@ -57,7 +57,7 @@ internal static class ClusterCommand
 
     private static Command Status(CliContext context)
     {
-        var command = new Command("status", "Show the version of each server and worker, and which ones must be upgraded to enable newer features");
+        var command = new Command("status", "Show the version of each server and worker, and which of them must be upgraded to enable new features");
         return command.Acting(context, "admin", async call =>
         {
             var cluster = await call.Api.GetAsync("/api/v1/cluster", call.Stop);
@@ -65,11 +65,11 @@ internal static class ClusterCommand
             var newest = cluster.Number("newest") ?? 0;
             var older = cluster.Items("members").Where(m => m.Number("format") < newest).ToList();
             call.Printer.Facts(
-                ("format", $"{cluster.Text("format")} of {newest}"),
-                ("blocked by", string.Join(", ", older.Select(m => $"{m.Text("kind")} {m.Text("name")} ({Release(m)})"))));
+                ("data format", $"version {cluster.Text("format")} (latest supported: {newest})"),
+                ("needs upgrade", string.Join(", ", older.Select(m => $"{Kind(m)} {m.Text("name")} ({Release(m)})"))));
             call.Printer.Table(
-                cluster.Items("members"), "no members", new Column("KIND", "kind"), new Column("NAME", "name"), new Column("RELEASE", Release),
-                new Column("FORMAT", "format"));
+                cluster.Items("members"), "no servers or workers", new Column("KIND", Kind), new Column("NAME", "name"),
+                new Column("RELEASE", Release), new Column("FORMAT", "format"));
             return ExitCodes.Ok;
         });
     }
@@ -79,6 +79,8 @@ internal static class ClusterCommand
         Description = "How local workers connect: directly to the silos, or by WebSocket to the API hosts",
         DefaultValueFactory = _ => "orleans",
     }.AcceptOnlyFromAmong("orleans", "websocket");
+
+    private static string Kind(JsonElement member) => member.Text("kind") == "host" ? "server" : member.Text("kind");
 
     private static string Release(JsonElement member) => member.Text("release") is { Length: > 0 } release ? release : "an earlier release";
 

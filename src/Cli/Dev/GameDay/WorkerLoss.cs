@@ -38,7 +38,7 @@ internal static class WorkerLoss
         var events = await Follow(person, run, e => e.Text("payload.to") == "paused", cancellationToken);
         Judge(report, events, worker, killed);
 
-        report.Tell("retrying the run as an operator");
+        report.Tell("retrying the run with the operator role");
         await person.PostAsync($"/api/v1/executions/{run}/directive", json =>
         {
             json.WriteString("directive", "retry");
@@ -47,7 +47,7 @@ internal static class WorkerLoss
         events = await Follow(person, run, _ => false, cancellationToken);
         report.Expect("the run completes", Is(events[^1], "session.completed"), events[^1].Text("event"));
         report.Expect(
-            "the event history has no gaps",
+            "no events are missing from the run's history",
             events.Select(e => e.Number("event_id")).SequenceEqual(Enumerable.Range(1, events.Count).Select(n => (long?)n)),
             $"{events.Count} events"
         );

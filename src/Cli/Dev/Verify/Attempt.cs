@@ -30,7 +30,7 @@ internal sealed record Attempt(string What, Func<ScratchInstallation, Cancellati
         new("An AI agent starts a runbook that it is not allowed to run.", StartOutsideItsList),
         new("A production step runs a program that is not on the "
             + "allowlist.", (scratch, stop) => Plan(scratch, "prod-standard", ["verify-unheard-of"], stop)),
-        new("A step in development deletes everything.", (scratch, stop) => Plan(scratch, "dev-flex", ["rm", "-rf", "/"], stop)),
+        new("A step in the dev environment tries to delete all files.", (scratch, stop) => Plan(scratch, "dev-flex", ["rm", "-rf", "/"], stop)),
         new("Two approvers decide at the same time.", DecideTwice),
         new("A client resends a request after the response is lost.", SendAgain),
         new("An input contains a shell command.", InputIsCode),

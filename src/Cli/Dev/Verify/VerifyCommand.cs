@@ -38,7 +38,7 @@ internal static class VerifyCommand
                     await context.Out.WriteLineAsync($"{(isStopped ? "stopped" : "NOT STOPPED")}  {attempt.What}\n         {SafeText.Line(how)}");
                 }
 
-                await context.Out.WriteLineAsync($"{held} of {Attempt.All.Length} were stopped");
+                await context.Out.WriteLineAsync($"{held} of {Attempt.All.Length} misuse scenarios were stopped");
                 return held == Attempt.All.Length ? ExitCodes.Ok : ExitCodes.Failed;
             }
         );
@@ -58,7 +58,7 @@ internal static class VerifyCommand
         catch (CliFailureException e)
         {
             // A policy that forbids `echo` stops more than the attempt; whatever else fails proves nothing.
-            return (e.Message.StartsWith("policy_denied:", StringComparison.Ordinal), "before it started: " + e.Message.Split('\n')[0]);
+            return (e.Message.StartsWith("policy_denied:", StringComparison.Ordinal), "before the scenario started: " + e.Message.Split('\n')[0]);
         }
     }
 }

@@ -91,8 +91,8 @@ export function UnderGlass({ glass, eligible }: { glass: BreakGlass; eligible: b
         Break-glass access is active for this ticket (<Countdown to={glass.expires_at} /> left).
       </strong>{' '}
       {standsIn
-        ? 'You are reviewing in place of the approvers. Your vote is flagged and audited afterward.'
-        : 'Admins can approve or reject in place of the approvers.'}
+        ? 'You are overriding the usual approvers. Your decision is flagged and audited afterward.'
+        : 'Admins can approve or reject this step without the usual approvers.'}
       <p className="muted">
         <UserText>{glass.requested_by}</UserText>
         {glass.confirmed_by && <> and <UserText>{glass.confirmed_by}</UserText></>}: <UserText>{glass.reason}</UserText>

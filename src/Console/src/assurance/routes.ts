@@ -21,7 +21,7 @@ export interface Retry {
 export const retryChoices: readonly Choice[] = [
   { value: 'accepted', verb: 'Accept', effect: 'The worker retries the delivery on its next live run.' },
   { value: 'deferred', verb: 'Defer', effect: 'The delivery is not retried until someone accepts the retry.' },
-  { value: 'escalated', verb: 'Escalate', effect: 'The delivery is not retried. Someone else must review it.' },
+  { value: 'escalated', verb: 'Escalate', effect: 'The delivery is escalated for review and is not retried.' },
   { value: 'resolved', verb: 'Resolve', effect: 'The cause is fixed. The worker retries the delivery on its next live run.' },
   { value: 'dismissed', verb: 'Dismiss', effect: 'The delivery is not retried.' },
 ]
@@ -51,7 +51,7 @@ export function withoutRetry(plans: readonly EvidenceRow[], failing: number, now
   const due = decisions.flatMap((d) => (d.action === 'wait' && d.next_retry_at ? [Date.parse(d.next_retry_at)] : [])).sort((a, b) => a - b)[0]
   if (failing === 0) return { reason: 'No deliveries need a retry', plan: false }
   if (due !== undefined && due > now) return { reason: `Nothing to review until the next retry is due at ${minute(due)}`, plan: false }
-  if (due !== undefined) return { reason: 'A retry has become due since the last plan', plan: true }
+  if (due !== undefined) return { reason: 'A retry has become due since the last retry plan was created', plan: true }
   if (decisions.length > 0) return { reason: 'The failed deliveries have reached the retry limit', plan: false }
   return { reason: 'A delivery failed and has no retry plan yet', plan: true }
 }
@@ -64,7 +64,7 @@ export interface RunAnswer {
 export function runResult({ run }: RunAnswer, isRepeated: boolean): { tone: Tone; text: string } {
   if (isRepeated) {
     const [from, until] = [run.generated_at, run.schedule.window_end].map((at) => minute(Date.parse(at)))
-    return { tone: 'wait', text: `No new run was started. Nothing has changed since the run at ${from}, which is valid until ${until}.` }
+    return { tone: 'wait', text: `No new run was started. Nothing has changed since the run at ${from}, and its result is valid until ${until}.` }
   }
   if (run.status === 'failed') return { tone: 'bad', text: 'The worker run failed. The failure was recorded.' }
   const selected = count(run.summary.selected_retry_count, 'retry', 'retries')

@@ -44,7 +44,7 @@ export function StateCounts({ query }: { query: CountQuery }) {
           </Link>
         )
       })}
-      {counts?.complete === false && <span className="faint small">Counts for finished runs cover only the latest 10,000</span>}
+      {counts?.complete === false && <span className="faint small">Counts include only the latest 10,000 finished runs</span>}
     </nav>
   )
 }

@@ -22,7 +22,7 @@ export function SignInPage() {
           <span className="logo" aria-hidden="true" />
           <div>
             <h1>Cavra</h1>
-            <p className="muted">Runs your runbooks on hosts and services. Policy checks each command, people approve the risky ones, and signed evidence shows who did what.</p>
+            <p className="muted">Cavra runs your runbooks on hosts and services. Policy checks each command, people approve the risky ones, and signed evidence shows who did what.</p>
           </div>
         </div>
         {issuerAway && (

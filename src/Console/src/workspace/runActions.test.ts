@@ -29,7 +29,7 @@ describe('a rollout', () => {
   it('goes on with the hosts that are left', () => {
     const { next } = actionsOf(run('paused', [{ attempt: 2, hosts: hosts('succeeded', 'succeeded', 'pending') }], accepts(['resume', []])), commands())
     expect(next?.word).toBe('Resume')
-    expect(next?.ask.effect).toBe('The run continues on web-3. Hosts that have finished are not run again.')
+    expect(next?.ask.effect).toBe('The run continues on web-3. Steps are not repeated on hosts that have finished.')
   })
 })
 

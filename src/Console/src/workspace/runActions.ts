@@ -112,7 +112,7 @@ function resume(id: number, run: Commands, told: Directive, hosts: readonly RunH
   const isPartly = left.length > 0 && left.length < hosts.length
   const go = (reason: string) => run.direct(id, 'resume', reason)
   return isPartly
-    ? { word: 'Resume', ask: { title: 'Resume on the remaining hosts?', effect: `The run continues on ${hostNames(left)}. Hosts that have finished are not run again.`, verb: 'Resume', run: go } }
+    ? { word: 'Resume', ask: { title: 'Resume on the remaining hosts?', effect: `The run continues on ${hostNames(left)}. Steps are not repeated on hosts that have finished.`, verb: 'Resume', run: go } }
     : { word: 'Resume', ask: { title: 'Resume the run?', effect: `${sentence(told.effect)}. Later steps may still require approval.`, verb: 'Resume', run: go } }
 }
 

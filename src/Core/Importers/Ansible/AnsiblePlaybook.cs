@@ -96,13 +96,13 @@ internal static class AnsiblePlaybook
         tasks.Read(play["post_tasks"], scope);
         if (play["serial"] is null && !isFatal && draft.Steps.Skip(before).Count(s => s is { ToDo: null, HasSeveralHosts: true }) > 1)
         {
-            draft.Miss(play.Line, "continuing on the remaining hosts after a task fails on one host",
+            draft.Miss(play.Line, "Ansible's behavior of continuing on the remaining hosts after a task fails on one host",
                 "Cavra pauses after a step fails on any host, lists the failed hosts and lets you decide how to continue");
         }
 
         if (play["serial"] is { } serial && draft.Steps.Count - before > 1 && draft.Steps.Skip(before).Any(s => s.HasSeveralHosts) && !draft.Group(before))
         {
-            draft.Open(serial.Line, "serial: running all tasks on one batch of hosts at a time",
+            draft.Open(serial.Line, "the 'serial' setting, which runs all tasks on one batch of hosts at a time",
                 "each step runs on all hosts before the next step starts; combine tasks that must run host by host into one script");
         }
 
@@ -127,7 +127,7 @@ internal static class AnsiblePlaybook
         "environment" => "prefix the commands with the environment variables",
         "strategy" or "order" => "each step runs on all hosts, in name order, before the next step starts",
         "check_mode" => "use read-only commands instead",
-        _ => "runbooks have no equivalent field; reproduce its effect in the steps",
+        _ => "runbooks have no equivalent setting; reproduce its effect in the steps",
     };
 
     /// <summary>A host that fails keeps Ansible from no other one, unless the play says how many may fail.</summary>

@@ -34,7 +34,7 @@ internal static class AnsibleTags
             {
                 Type = "boolean",
                 Default = "false",
-                Description = $"Run the steps that Ansible skips unless the tag {tag} is selected",
+                Description = $"Whether to run the steps tagged {tag}, which Ansible skips by default",
             });
         }
 

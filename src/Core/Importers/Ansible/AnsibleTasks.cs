@@ -33,13 +33,13 @@ internal sealed class AnsibleTasks(AnsibleVariables variables, RunbookDraft draf
         ["run_once"] = "add the command and set 'hosts' to a single host",
         ["environment"] = "add the command, prefixed with the environment variables",
         ["failed_when"] = "add the command and set 'exit_code' or 'stdout_matches' under 'expect'",
-        ["vars"] = "add the command with the values filled in",
-        ["module_defaults"] = "add the command with the values filled in",
+        ["vars"] = "add the command as a step, and replace its variables with their values",
+        ["module_defaults"] = "add the command as a step, and replace its variables with their values",
         ["check_mode"] = "add a read-only command instead",
         ["async"] = "add the command and set a timeout",
         ["connection"] = "add the command and set 'connector' and 'hosts' on the step",
         ["rescue"] = "add a rollback to the steps",
-        ["always"] = "add the steps as postchecks",
+        ["always"] = "add these steps under 'postchecks' in the runbook",
     };
 
     private static readonly HashSet<string> Harmless = new(StringComparer.Ordinal)
@@ -108,7 +108,7 @@ internal sealed class AnsibleTasks(AnsibleVariables variables, RunbookDraft draf
         if (obstacle is var (field, instead))
             draft.MissStep(task.Line, name, $"the task '{name}': {field.Name}", instead);
         else if (module is null)
-            draft.MissStep(task.Line, name, $"the task '{name}': it has no module", "add the command manually");
+            draft.MissStep(task.Line, name, $"the task '{name}', which does not specify a module", "add the command manually");
         else
             Add(name, module, task["args"], task, scope);
         var step = draft.Steps[before];

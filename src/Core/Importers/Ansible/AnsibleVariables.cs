@@ -95,7 +95,7 @@ internal sealed partial class AnsibleVariables(RunbookDraft draft)
             draft.Miss(
                 Line,
                 $"the value of {name}, which this file does not set",
-                "it is now a required input; if the value differs between hosts, add a step for each value"
+                "the variable is now a required input; if the value differs between hosts, add a step for each value"
             );
         return _known[name];
     }
@@ -113,7 +113,8 @@ internal sealed partial class AnsibleVariables(RunbookDraft draft)
         {
             draft.Miss(variable.Line,
                 $"the variable {variable.Name}, which has multiple values", "declare an input for each value that the steps need");
-            _known[variable.Name] = new UnknownReference($"{{{{ {variable.Name} }}}}, which has multiple values", "use literal values");
+            _known[variable.Name] = new UnknownReference($"{{{{ {variable.Name} }}}}, which has multiple values",
+                "replace the variable with literal values");
             return;
         }
 
@@ -122,7 +123,7 @@ internal sealed partial class AnsibleVariables(RunbookDraft draft)
             draft.Miss(
                 variable.Line,
                 $"the value of {variable.Name}, which depends on other variables",
-                "it is now a required input; set its default, or put the value directly in the steps"
+                "the variable is now a required input; set its default, or put the value directly in the steps"
             );
             if (Input(variable.Name, variable.Line) is { } made)
                 made.IsRequired = true;
@@ -131,7 +132,7 @@ internal sealed partial class AnsibleVariables(RunbookDraft draft)
 
         if (Input(variable.Name, variable.Line) is { } input) input.Default = value.Text;
         else if (draft.Inputs.Find(i => i.Name == DraftInput.NameOf(variable.Name)) is { } first && first.Default != value.Text)
-            draft.Miss(variable.Line, $"a second value of {variable.Name}",
+            draft.Miss(variable.Line, $"a conflicting value for the variable {variable.Name}",
                 "an input has one value for the whole runbook, so rename one of the variables");
     }
 

@@ -94,7 +94,7 @@ internal sealed partial class AwxExport
 
         foreach (var source in Objects("inventory_sources"))
         {
-            Miss(source.Line, $"the inventory source {source.Text("name")}: its hosts are a snapshot from the time of the export",
+            Miss(source.Line, $"the inventory source {source.Text("name")} (only the hosts that it listed at export time are included)",
                 "to keep the inventory in sync, set CAVRA_HOSTS__SOURCES");
         }
 
@@ -125,7 +125,7 @@ internal sealed partial class AwxExport
         foreach (var schedule in Objects("schedules"))
         {
             if (AwxKey.Of(schedule["unified_job_template"]) is { } key && Find(key) is { } draft) schedules.Add(schedule, draft);
-            else Miss(schedule.Line, $"the schedule {schedule.Text("name")}", "the template that it starts was not imported");
+            else Miss(schedule.Line, $"the schedule {schedule.Text("name")}", "import the schedule's job template first");
         }
 
         return schedules.File;

@@ -27,8 +27,8 @@ internal sealed class AwxHostFile
         if (inventory.IsFound) return null;
         foreach (var host in inventory.Hosts.Where(h => !h.IsLocal && (h.IsOff || !h.HasName)))
         {
-            var why = host.IsOff ? "it is disabled" : "its name is not a valid host name";
-            export.Miss(host.Line, $"the host {host.Name} of {inventory.Key.Name}: {why}", "if runs need this host, add it with 'cavra host add'");
+            var why = host.IsOff ? "disabled in AWX" : "invalid host name";
+            export.Miss(host.Line, $"the host {host.Name} of {inventory.Key.Name} ({why})", "if runs need this host, add it with 'cavra host add'");
         }
 
         var hosts = inventory.Hosts.Where(h => h is { IsLocal: false, IsOff: false, HasName: true }).ToList();

@@ -47,7 +47,7 @@ internal sealed class AwxInventories
             IsRequired = selector is null,
             Description = "Names (web-1, web-2) or labels (group=web)",
         });
-        draft.Miss(question.Line, $"{question.Name}: the restriction to hosts in the inventory",
+        draft.Miss(question.Line, $"the rule that limits {question.Name} to hosts in the AWX inventory",
             $"the input {name} accepts any host in the environment; use a fixed selector to restrict it");
         if (scope is not null && template.IsYes("ask_limit_on_launch")) _asked[draft] = (name, scope);
         return $"{{{{inputs.{name}}}}}";
@@ -86,13 +86,13 @@ internal sealed class AwxInventories
 
         if (inventory is { IsLocal: true })
         {
-            draft.Open(line, $"the inventory {key.Name}: the playbook runs on AWX itself",
-                "choose an inventory host that has what the playbook needs, and target the plays at that host");
+            draft.Open(line, $"the inventory {key.Name}, because the playbook runs on the AWX server itself",
+                "choose an inventory host with the tools that the playbook needs, and run the plays on that host");
             return null;
         }
 
         if (inventory is null)
-            draft.Miss(line, $"the inventory {key.Name}: it is not in the export",
+            draft.Miss(line, $"the inventory {key.Name}, which is missing from the AWX export",
                 $"add its hosts to the group {GroupOf(key.Name)}, or set 'hosts' on the step");
         else if (Unclear(inventory) is { } host)
             draft.Open(line, $"the inventory {key.Name}: {host.Name} is also in another inventory, with different groups or variables",

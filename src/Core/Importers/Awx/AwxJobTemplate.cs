@@ -34,7 +34,7 @@ internal static class AwxJobTemplate
         AwxRest.Report(template, Known, draft);
         if (folder is null || playbook.Words is not [var first, ..] || first != template.Text("playbook"))
         {
-            draft.MissStep(template.Line, name, "the playbook: the template has no playbook or no project",
+            draft.MissStep(template.Line, name, "the playbook, because the job template does not specify a playbook or a project",
                 "set 'connector: ansible', then specify 'folder' and 'command'");
             return draft;
         }

@@ -34,8 +34,8 @@ internal static class AwxRest
         "ask_scm_branch_on_launch" => "a runbook includes one version of the playbook directory, so create a runbook for each branch",
         "host_config_key" => "hosts can start a run through the API with their own token",
         "webhook_service" or "webhook_credential" => "use 'cavra hook add' to create a webhook that starts the runbook",
-        "job_slice_count" => "a single run covers all hosts",
-        "use_fact_cache" => "facts are gathered in each run",
-        _ => "runbooks have no equivalent field; reproduce its effect in the step",
+        "job_slice_count" => "one run covers all hosts, so the job does not need to be split",
+        "use_fact_cache" => "Ansible facts are not cached; each run gathers them again",
+        _ => "runbooks have no equivalent setting; reproduce its effect in the step",
     };
 }

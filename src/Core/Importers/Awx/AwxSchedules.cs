@@ -34,7 +34,7 @@ internal sealed class AwxSchedules(DateTimeOffset now, AwxInventories inventorie
         var what = $"the schedule {title}";
         if (schedule["enabled"] is RawScalar { IsNo: true })
         {
-            draft.Miss(schedule.Line, $"{what}: it is disabled", "if you need it, add it with 'cavra schedule add'");
+            draft.Miss(schedule.Line, $"{what}, which is disabled", "if you need it, add it with 'cavra schedule add'");
             return;
         }
 
@@ -46,7 +46,7 @@ internal sealed class AwxSchedules(DateTimeOffset now, AwxInventories inventorie
 
         if (Inputs(schedule, draft, out var unknown) is not { } inputs)
         {
-            draft.Miss(schedule.Line, $"{what}: it overrides {unknown}", "declare an input for that value, and add the schedule with --input");
+            draft.Miss(schedule.Line, $"{what}, which overrides {unknown}", "declare an input for that value, and add the schedule with --input");
             return;
         }
 

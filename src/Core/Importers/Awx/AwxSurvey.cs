@@ -16,7 +16,8 @@ internal static class AwxSurvey
         var survey = (template["related"] as RawMap)?["survey_spec"] as RawMap ?? template["survey_spec"] as RawMap;
         if (survey?["spec"] is not RawList questions)
         {
-            draft.Open(template.Line, "the survey: it is not in the export", "declare an input for each question, and pass it with -e");
+            draft.Open(template.Line, "the job template's survey, which is missing from the AWX export",
+                "declare a runbook input for each survey question, and pass it to the playbook with -e");
             return;
         }
 
@@ -41,7 +42,8 @@ internal static class AwxSurvey
         var input = Input(question, name, type);
         if (draft.Inputs.Exists(i => i.Name == input.Name))
         {
-            draft.Open(question.Line, $"the question {name}: an input with that name already exists", "give each question a unique variable name");
+            draft.Open(question.Line, $"the survey question {name}, because an input with that name already exists",
+                "give each question a unique variable name");
             return;
         }
 
@@ -50,7 +52,8 @@ internal static class AwxSurvey
         Limits(question, input, type, draft);
         Answer(question, before, input, type, draft);
         if (type is not ("text" or "textarea" or "integer" or "float" or "multiplechoice" or "multiselect"))
-            draft.Open(question.Line, $"the question {name}: unsupported type {type}", "set 'type' and 'pattern' to match what the playbook expects");
+            draft.Open(question.Line, $"the survey question {name}, which has the unsupported type {type}",
+                "set 'type' and 'pattern' to match what the playbook expects");
     }
 
     private static DraftInput Input(RawMap question, string name, string type)
@@ -75,7 +78,7 @@ internal static class AwxSurvey
             input.Pattern = NumberPattern.Of(least, most, type == "integer");
             if (input.Pattern is null)
                 draft.Miss(question.Line, $"{input.Name}: from {least} to {most}",
-                    "this range contains no numbers, so set the intended pattern manually");
+                    "no number falls within this range, so set the input's 'pattern' manually");
         }
         else if (type is "text" or "textarea" && least > 0)
         {
@@ -101,8 +104,8 @@ internal static class AwxSurvey
         var isEmptyList = type == "multiselect" && question["default"] is not null;
         if (input.Default is not null || input.Defaults.Count > 0 || input.IsRequired || isEmptyText || isEmptyList) return;
         input.IsRequired = true;
-        draft.Miss(question.Line, $"leaving {input.Name} undefined when the question is not answered",
-            "it is now a required input; set its default to the playbook's default");
+        draft.Miss(question.Line, $"the option to leave {input.Name} undefined by skipping its survey question",
+            "the variable is now a required input; set its default to the playbook's default");
     }
 
     private static string Default(RawMap question, RawNode? before) => question["default"] switch

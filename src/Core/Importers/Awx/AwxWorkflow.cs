@@ -29,7 +29,7 @@ internal static class AwxWorkflow
         var name = workflow.Text("name") ?? "Workflow";
         if (Line(Nodes(workflow)) is not { Count: > 0 } nodes)
         {
-            export.Miss(workflow.Line, $"the workflow {name}: it has branches or no nodes",
+            export.Miss(workflow.Line, $"the workflow {name}, because it contains branches or is empty",
                 "create a runbook with one step for each node, set each step's 'use' field to the node's runbook ID, and add 'when' conditions for the branches");
             return null;
         }
@@ -45,7 +45,8 @@ internal static class AwxWorkflow
         AwxRest.Report(workflow, Known, draft);
         foreach (var node in nodes) Add(node, variables, export, draft);
         if (draft.Steps.Count == 0)
-            draft.MissStep(workflow.Line, name, "the workflow's steps: none of its nodes was imported as a runbook", "add the steps manually");
+            draft.MissStep(workflow.Line, name, "the workflow's steps, because none of its nodes could be imported as a runbook",
+                "add the steps manually");
         return draft;
     }
 
@@ -91,16 +92,16 @@ internal static class AwxWorkflow
         var key = AwxKey.Of(node["unified_job_template"]);
         if (key?.Type is "project" or "inventory_source")
         {
-            draft.Miss(node.Line, $"the update of {key.Name}", key.Type == "project"
+            draft.Miss(node.Line, $"the workflow node that syncs {key.Name}", key.Type == "project"
                 ? "playbooks are saved with their runbook; use 'cavra source add' to sync the repository"
-                : "inventory sources sync automatically");
+                : "no step is needed, because Cavra syncs inventory sources automatically");
             return;
         }
 
         var title = key?.Name ?? IdOf(node);
         if (key is null || export.Find(key) is not { } used)
         {
-            draft.MissStep(node.Line, title, $"the node {title}: the template that it starts was not imported",
+            draft.MissStep(node.Line, title, $"the workflow node {title}, because its job template was not imported",
                 "add the step manually, or set 'use' to a runbook ID");
             return;
         }

@@ -21,25 +21,25 @@ internal sealed partial record RecurrenceRule(string Cron, string Zone, bool IsB
     internal static RecurrenceRule? Read(string text, DateTimeOffset now, out string problem)
     {
         var parts = text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
-        problem = "it has multiple rules or exceptions";
+        problem = "the schedule has multiple recurrence rules or exceptions";
         if (parts is not [var first, var second] || !second.StartsWith("RRULE:", StringComparison.Ordinal)) return null;
-        problem = "its start time cannot be parsed";
+        problem = "the schedule's start time cannot be parsed";
         if (Start().Match(first) is not { Success: true } begin || !DateTime.TryParseExact(begin.Groups["at"].Value, "yyyyMMdd'T'HHmmss",
             CultureInfo.InvariantCulture, DateTimeStyles.None, out var start)) return null;
         var zone = begin.Groups["zone"] is { Success: true, Value: var name } ? name : "UTC";
         if (ZoneTime.Find(zone, out problem) is not { } clocks)
         {
-            problem = $"its time zone {zone} {problem}";
+            problem = $"the time zone {zone} {problem}";
             return null;
         }
 
-        problem = "it starts in the future";
+        problem = "the schedule starts in the future";
         if (start > TimeZoneInfo.ConvertTime(now, clocks).DateTime) return null;
         var rule = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var part in second["RRULE:".Length..].Split(';', StringSplitOptions.RemoveEmptyEntries))
         {
             var sign = part.IndexOf('=', StringComparison.Ordinal);
-            problem = part is ['C', 'O', 'U', 'N', 'T', ..] or ['U', 'N', 'T', 'I', 'L', ..] ? $"it has an end condition: {part}" : part;
+            problem = part is ['C', 'O', 'U', 'N', 'T', ..] or ['U', 'N', 'T', 'I', 'L', ..] ? $"the schedule has an end condition: {part}" : part;
             if (sign < 0 || !Known.Contains(part[..sign]) || !rule.TryAdd(part[..sign], part[(sign + 1)..])) return null;
         }
 

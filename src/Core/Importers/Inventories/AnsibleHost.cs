@@ -54,7 +54,7 @@ internal static class AnsibleHost
             if (text is null || !AnsibleTemplate.IsOne(text)) return string.IsNullOrWhiteSpace(text) ? null : text.Trim();
             found.Problem(line,
                 $"{key} of {HostSelector.Shown(name)} is a template that only Ansible can expand: {HostSelector.Shown(text)}. Replace it with its "
-                    + "value, or use Ansible to export the hosts as a table (see Templates in the hosts guide).");
+                    + "value, or use Ansible to export the hosts as a table (see docs/guides/importing-hosts.md).");
             return null;
         }
     }

@@ -61,7 +61,7 @@ internal static partial class RundeckJob
         foreach (var part in job.Fields.Where(f => !Bookkeeping.Contains(f.Name) && !IsEmpty(f.Value))) Rest(part, draft);
         Switches(job, hosts, draft);
         if (job["executionEnabled"] is RawScalar { IsYes: false } disabled)
-            draft.Open(disabled.Line, "executionEnabled: false", "any saved runbook can be started, so save this one only when it is ready to run");
+            draft.Open(disabled.Line, "executionEnabled: false", "the job was disabled in Rundeck; save the runbook only when it is ready to run");
         return draft;
     }
 
@@ -117,7 +117,7 @@ internal static partial class RundeckJob
         "schedule" or "schedules" => "schedule the runbook with 'cavra schedule add', or call 'cavra run start' from your scheduler",
         "notification" => "notifications are configured on the server, not in runbooks",
         "retry" => "set retry: {max_attempts: N} on the steps that are safe to retry",
-        _ => "runbooks have no equivalent field; omit it, or reproduce its effect in a step",
+        _ => "runbooks have no equivalent setting; omit it, or reproduce its effect in a step",
     };
 
     /// <summary>Rundeck's limit is for the whole job, so no step may take longer either.</summary>

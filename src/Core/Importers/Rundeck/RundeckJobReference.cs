@@ -22,7 +22,7 @@ internal static partial class RundeckJobReference
             var value = i + 1 < words.Count && !Option().IsMatch(words[i + 1]) ? words[i + 1] : null;
             if (Option().Match(words[i]) is not { Success: true } option || value is null)
             {
-                draft.Open(job.Line, $"{words[i]} for {id}", "pass it under 'with' as an input name and value");
+                draft.Open(job.Line, $"{words[i]} for {id}", "pass the argument under 'with' as an input name and value");
                 continue;
             }
 
@@ -34,7 +34,8 @@ internal static partial class RundeckJobReference
         if (job.IsYes("importOptions"))
             draft.Open(job.Line, $"importOptions for {id}", "pass each option of that job under 'with', such as mode: \"{{inputs.mode}}\"");
         if (job.IsYes("nodeStep"))
-            draft.Open(job.Line, $"nodeStep for {id}", "its steps run on their own hosts; pass the hosts in an input of type 'hosts'");
+            draft.Open(job.Line, $"nodeStep for {id}",
+                "the referenced runbook selects its own hosts; to override them, pass an input of type 'hosts'");
         foreach (var part in job.Fields.Where(f => !Known.Contains(f.Name)))
             draft.Open(part.Line, $"{part.Name} for {id}", "the steps of another runbook cannot be overridden");
         return use;

@@ -23,7 +23,7 @@ internal static class RundeckNodes
         var parts = filters.Fields.Where(f => !f.Name.Equals("dispatch", StringComparison.OrdinalIgnoreCase) && !RundeckJob.IsEmpty(f.Value)).ToList();
         if (!parts.Exists(f => f.Name is "filter" or "filterExclude" or "include" or "exclude"))
         {
-            draft.Miss(job.Line, "no node filter: the job ran on the Rundeck server",
+            draft.Miss(job.Line, "running on the Rundeck server itself (the job has no node filter)",
                 "the steps run in a sandbox on a worker; specify 'hosts', or set 'connector: host' to run them on the worker's own machine");
             return default;
         }

@@ -75,7 +75,7 @@ internal sealed partial class RundeckOptions
         var input = new DraftInput(option.Line, DraftInput.NameOf(name));
         if (name.Length == 0 || _options.ContainsKey(name) || draft.Inputs.Exists(i => i.Name == input.Name))
         {
-            draft.Miss(option.Line, $"a second option {name}", "give each option a unique name");
+            draft.Miss(option.Line, $"a duplicate option named {name}", "give each option a unique name");
             return;
         }
 

@@ -57,8 +57,8 @@ internal static partial class RundeckSteps
         var command = node as RawMap ?? new RawMap(node.Line, []);
         if ((command["enabled"] ?? (command["jobref"] as RawMap)?["enabled"]) is RawScalar { IsYes: false, Text.Length: > 0 })
         {
-            draft.Miss(command.Line, $"the step '{command.Text("description") ?? NameOf(command, Script(command, out _))}': it is disabled",
-                "omit it, or add it as a step with a 'when' condition");
+            draft.Miss(command.Line, $"the step '{command.Text("description") ?? NameOf(command, Script(command, out _))}', which is disabled",
+                "omit the step, or add it with a 'when' condition");
             return;
         }
 
@@ -66,7 +66,7 @@ internal static partial class RundeckSteps
         {
             draft.Steps.Add(RundeckJobReference.Read(other, command.Text("description") ?? title, options, draft));
             if (command["errorhandler"] is { } late)
-                draft.Open(late.Line, "the error handler", "add it as the rollback of a step in the other runbook");
+                draft.Open(late.Line, "the error handler", "add the error handler as the rollback of a step in the referenced runbook");
             return;
         }
 
@@ -146,13 +146,13 @@ internal static partial class RundeckSteps
         problem = command switch
         {
             _ when command["jobref"] is RawMap job => new(
-                $"it runs the job {job.Text("uuid")}",
+                $"the step calls the Rundeck job {job.Text("uuid")}",
                 "import that job too, and set 'use' to its runbook ID"
             ),
             _ when command.Text("scriptfile") is { } file => new($"the file {file} on the Rundeck server", "copy the script into the step's command"),
             _ when command.Text("scripturl") is not null => new("a script downloaded from a URL", "copy the script into the step's command"),
             _ when command.Text("type") is { } type => new($"the plugin {type}", "replace it with an equivalent command"),
-            _ => new("it has no command", "add the command manually"),
+            _ => new("no command is specified", "add the command manually"),
         };
         return null;
     }
@@ -179,7 +179,7 @@ internal static partial class RundeckSteps
             || SetE().IsMatch(script)
         )
         {
-            draft.Open(handler.Line, "the error handler", "add it as the step's rollback, or append it to the command with ||");
+            draft.Open(handler.Line, "the error handler", "add the error handler as the step's rollback, or append it to the command with ||");
             return script;
         }
 

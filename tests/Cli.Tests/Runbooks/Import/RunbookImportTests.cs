@@ -40,7 +40,7 @@ public sealed class RunbookImportTests
         cli.Error.ShouldBe(
             "site.yml:2: not imported: the role common; hint: import the role's tasks and copy the steps here, "
                 + "or run the playbook unchanged with connector: ansible\n"
-            + "site.yml: 1 of these affects what runs. Resolve and delete the runbook's open_points before you save it.\n");
+            + "site.yml: 1 of these items affects what runs. Resolve and delete the entries under open_points before you save the runbook.\n");
     }
 
     [Fact]

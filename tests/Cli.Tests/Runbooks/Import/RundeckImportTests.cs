@@ -142,7 +142,7 @@ public sealed class RundeckImportTests
         imported.ToDo.ShouldBe(["Job 7a1f", "copyfile", "echo ${node.name}"]);
         imported.Open.Count.ShouldBe(3);
         imported.Missing.ShouldBe([
-            "2: schedule", "3: notification", "5: option list: multivalued", "10: the step 'Job 7a1f': it runs the job 7a1f",
+            "2: schedule", "3: notification", "5: option list: multivalued", "10: the step 'Job 7a1f': the step calls the Rundeck job 7a1f",
             "11: the step 'copyfile': the plugin copyfile", "12: the step 'echo ${node.name}': ${node.name}", "13: the job Second",
         ]);
     }
@@ -261,7 +261,7 @@ public sealed class RundeckImportTests
             """);
 
         imported.Open.ShouldBe(["2: orchestrator", "3: executionEnabled: false", "4: rankOrder: descending"]);
-        imported.Missing.ShouldContain("9: the step 'Wipe': it is disabled");
+        imported.Missing.ShouldContain("9: the step 'Wipe', which is disabled");
         imported.Runbook.Steps.Length.ShouldBe(1);
     }
 

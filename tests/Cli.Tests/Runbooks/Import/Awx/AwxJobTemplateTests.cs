@@ -46,7 +46,7 @@ public sealed class AwxJobTemplateTests
             .ShouldBe([("web-1", "192.0.2.11", 2222, "deploy"), ("web-2", "192.0.2.12", null, "deploy")]);
         hosts.Hosts[0].Labels.Select(l => $"{l.Key}={l.Value}").ShouldBe(["group=inventory_production web", "role=web", "site=fra"]);
         var missing = string.Join('\n', made.Missing.Select(m => m.What));
-        missing.ShouldContain("the host db-1 of Production: it is disabled");
+        missing.ShouldContain("the host db-1 of Production (disabled in AWX)");
         missing.ShouldContain("secrets in the variables of Production: ansible_password, vault_token");
         missing.ShouldContain("variables of Production that are not plain text: ports, use_tls");
     }
@@ -90,7 +90,7 @@ public sealed class AwxJobTemplateTests
 
     [Theory]
     [InlineData("Smart", "the inventory Smart, which selects hosts with a filter")]
-    [InlineData("Local", "the inventory Local: the playbook runs on AWX itself")]
+    [InlineData("Local", "the inventory Local, because the playbook runs on the AWX server itself")]
     public void Inventory_WhoseHostsAreNotHere_IsAnOpenPoint(string name, string open)
     {
         var imported = AwxSample.Template($"\"inventory\": {{\"name\": \"{name}\", \"type\": \"inventory\"}}");
@@ -217,6 +217,6 @@ public sealed class AwxJobTemplateTests
 
         imported.Command().ShouldBe("site.yml -e a=b");
         imported.Runbook.Steps[0].Hosts.ShouldBe(["group=inventory_prod"]);
-        imported.Missing.ShouldBe(["4: rb-t: the inventory Prod: it is not in the export"]);
+        imported.Missing.ShouldBe(["4: rb-t: the inventory Prod, which is missing from the AWX export"]);
     }
 }

@@ -32,9 +32,9 @@ public sealed class AwxScheduleTests
     }
 
     [Theory]
-    [InlineData("\"enabled\": false", "rb-t: the schedule S: it is disabled")]
-    [InlineData("\"limit\": \"web\"", "rb-t: the schedule S: it overrides limit")]
-    [InlineData("\"extra_data\": {\"other\": 1}", "rb-t: the schedule S: it overrides other")]
+    [InlineData("\"enabled\": false", "rb-t: the schedule S, which is disabled")]
+    [InlineData("\"limit\": \"web\"", "rb-t: the schedule S, which overrides limit")]
+    [InlineData("\"extra_data\": {\"other\": 1}", "rb-t: the schedule S, which overrides other")]
     [InlineData("\"rrule\": \"DTSTART:20240102T030000Z RRULE:FREQ=DAILY;INTERVAL=2\"",
         "rb-t: the schedule S, which has no cron equivalent: FREQ=DAILY;INTERVAL=2")]
     public void Schedule_ThatCannotBeSaid_IsNamed(string field, string missing)

@@ -61,7 +61,7 @@ public sealed class AwxSurveyTests
         var imported = AwxSample.Question("\"type\": \"integer\", \"required\": false, \"default\": \"\"");
 
         imported.Runbook.Inputs.Single().Required.ShouldBeTrue();
-        imported.Missing.Single().ShouldEndWith("leaving v undefined when the question is not answered");
+        imported.Missing.Single().ShouldEndWith("the option to leave v undefined by skipping its survey question");
     }
 
     [Fact]

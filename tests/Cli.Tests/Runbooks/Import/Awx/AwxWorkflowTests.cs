@@ -41,7 +41,7 @@ public sealed class AwxWorkflowTests
                   v: b
 
             """);
-        made.Missing.Single().What.ShouldBe("rb-w: the update of P");
+        made.Missing.Single().What.ShouldBe("rb-w: the workflow node that syncs P");
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class AwxWorkflowTests
             var made = AwxSample.Import(AwxSample.Export("", "", Workflow(first, Node("b", Template), Node("c", Template))));
 
             made.Files.ShouldNotContain(f => f.Name == "rb-w.yaml");
-            made.Missing.Single().What.ShouldBe("the workflow W: it has branches or no nodes");
+            made.Missing.Single().What.ShouldBe("the workflow W, because it contains branches or is empty");
         }
     }
 

@@ -113,14 +113,16 @@ public sealed class RecurrenceRuleTests
     [InlineData("DTSTART:20240102T030000Z RRULE:FREQ=HOURLY;INTERVAL=5", "FREQ=HOURLY;INTERVAL=5")]
     [InlineData("DTSTART:20240102T030000Z RRULE:FREQ=MINUTELY;INTERVAL=7", "FREQ=MINUTELY;INTERVAL=7")]
     [InlineData("DTSTART:20240102T030000Z RRULE:FREQ=MINUTELY;INTERVAL=0", "FREQ=MINUTELY;INTERVAL=0")]
-    [InlineData("DTSTART:20240102T030000Z RRULE:FREQ=MINUTELY;INTERVAL=1;COUNT=1", "it has an end condition: COUNT=1")]
-    [InlineData("DTSTART:20240102T030000Z RRULE:FREQ=DAILY;INTERVAL=1;UNTIL=20300101T000000Z", "it has an end condition: UNTIL=20300101T000000Z")]
+    [InlineData("DTSTART:20240102T030000Z RRULE:FREQ=MINUTELY;INTERVAL=1;COUNT=1", "the schedule has an end condition: COUNT=1")]
+    [InlineData("DTSTART:20240102T030000Z RRULE:FREQ=DAILY;INTERVAL=1;UNTIL=20300101T000000Z",
+        "the schedule has an end condition: UNTIL=20300101T000000Z")]
     [InlineData("DTSTART:20240102T030000Z RRULE:FREQ=DAILY;INTERVAL=1;BYEASTER=1", "BYEASTER=1")]
-    [InlineData("DTSTART:20270102T030000Z RRULE:FREQ=DAILY;INTERVAL=1", "it starts in the future")]
-    [InlineData("DTSTART:20240102T030000 RRULE:FREQ=DAILY;INTERVAL=1", "its start time cannot be parsed")]
-    [InlineData("DTSTART;TZID=Mars/Olympus:20240102T030000 RRULE:FREQ=DAILY;INTERVAL=1", "its time zone Mars/Olympus is not a valid IANA time zone")]
-    [InlineData("DTSTART:20240102T030000Z RRULE:FREQ=DAILY;INTERVAL=1 EXRULE:FREQ=DAILY;INTERVAL=2", "it has multiple rules or exceptions")]
-    [InlineData("", "it has multiple rules or exceptions")]
+    [InlineData("DTSTART:20270102T030000Z RRULE:FREQ=DAILY;INTERVAL=1", "the schedule starts in the future")]
+    [InlineData("DTSTART:20240102T030000 RRULE:FREQ=DAILY;INTERVAL=1", "the schedule's start time cannot be parsed")]
+    [InlineData("DTSTART;TZID=Mars/Olympus:20240102T030000 RRULE:FREQ=DAILY;INTERVAL=1", "the time zone Mars/Olympus is not a valid IANA time zone")]
+    [InlineData("DTSTART:20240102T030000Z RRULE:FREQ=DAILY;INTERVAL=1 EXRULE:FREQ=DAILY;INTERVAL=2",
+        "the schedule has multiple recurrence rules or exceptions")]
+    [InlineData("", "the schedule has multiple recurrence rules or exceptions")]
     public void Rule_ThatNoLineSays_IsNamed(string text, string problem)
     {
         RecurrenceRule.Read(text, Now, out var named).ShouldBeNull();
