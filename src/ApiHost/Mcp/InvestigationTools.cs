@@ -27,7 +27,7 @@ internal sealed class InvestigationTools(InnerRequests api, RunFollower follower
             string? environment_profile = null,
         [Description("An idempotency key that you choose. Retrying with the same key does not run the commands again.")]
             string? request_id = null,
-        [Description("Seconds to wait: up to 50, or 600 if the client supports progress notifications. Call get_run to keep waiting.")]
+        [Description("How many seconds to wait: up to 50, or up to 600 if the client supports progress notifications. Call get_run to keep waiting.")]
             long wait_seconds = RunFollower.MostFollowed)
     {
         if (commands.Length == 0) return ToolAnswer.Invalid("commands", "must have at least one command");

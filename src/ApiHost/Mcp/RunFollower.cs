@@ -94,10 +94,10 @@ internal sealed class RunFollower(InnerRequests api, IGrainFactory grains, TimeP
             from step in item["findings"]!["steps"]!.AsArray()
             select ToolAnswer.Printed(
                 $"Step {step["step_number"]} of run {run} {step["state"]} at {step["ended_at"]}, exit code {step["exit_code"] ?? "none"}. "
-                    + "Its last lines follow. "
+                    + "The last lines of its output follow. "
                     + (step["is_preview"] is null
                         ? "Approvers see these lines, but the approval does not cover them."
-                        : "They show what would change. The approval becomes invalid if the preview changes."),
+                        : "These lines show what would change. The approval becomes invalid if the preview changes."),
                 step["output"]!.ToString());
     }
 

@@ -61,7 +61,7 @@ internal sealed class RunTools(InnerRequests api, RunFollower follower)
     public Task<CallToolResult> Get(
         RequestContext<CallToolRequestParams> call,
         [Description("The run ID.")] long run,
-        [Description("Seconds to wait: up to 50, or 600 if the client supports progress notifications.")] long wait_seconds = 0) =>
+        [Description("How many seconds to wait: up to 50, or up to 600 if the client supports progress notifications.")] long wait_seconds = 0) =>
         follower.Follow(run, wait_seconds, throughQuestions: false, call);
 
     [McpServerTool(Name = "list_runs", Title = "List runs", ReadOnly = true, OpenWorld = false)]

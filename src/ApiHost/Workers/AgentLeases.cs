@@ -66,10 +66,11 @@ internal sealed class AgentLeases(CredentialLeases leases, LoginCertifier certif
         Run(body),
         body.Text("host", "The host that the command runs on", InventoryHost.MaxName, required: true) ?? "",
         body.Text("login", "The host to log in to: the target host or one of its jump hosts", InventoryHost.MaxName, required: true) ?? "",
-        body.Text("nonce", "32 hex digits, used in the script's markers", NonceLength, required: true) ?? "",
+        body.Text("nonce", "A random value of 32 hex digits, used in the markers that delimit the script's output", NonceLength, required: true)
+            ?? "",
         body.Text("public_key", "The worker's public key for this login: ecdsa-sha2-nistp256 BASE64", MaxId, required: true) ?? "",
-        (body.Flag("keeps", "Whether the login collects the step's artifacts instead of running its command"), body.Flag("previews",
-            "Whether the login runs the step's preview instead of its command")) switch
+        (body.Flag("keeps", "Whether the SSH session collects the step's artifacts instead of running its command"), body.Flag("previews",
+            "Whether the SSH session runs the step's preview instead of its command")) switch
         {
             (true, _) => CertifiedCall.Files,
             (_, true) => CertifiedCall.Preview,

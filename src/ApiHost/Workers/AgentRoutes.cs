@@ -42,7 +42,7 @@ internal sealed class AgentRoutes(
         group.Post(
             "/{worker_id}/complete-step",
             complete.Handle,
-            new RouteDoc("Report a step's result without using the channel")
+            new RouteDoc("Report a step's result directly instead of over the worker's message channel")
             {
                 Body = new("StepResult", FrameSchemas.Members<StepResultFrame>),
                 BodyExample =
@@ -130,14 +130,15 @@ internal sealed class AgentRoutes(
         group.Post(
             "/{worker_id}/frames",
             polls.Handle,
-            new RouteDoc("Exchange frames by long polling")
+            new RouteDoc("Exchange worker protocol messages by long polling")
             {
                 Query =
                 [
                     new("channel",
                         "The channel ID from the previous response. Omit it to open a new channel, which replaces the worker's existing one"),
-                    new("since", "The 'next' value from the previous response. Sending it acknowledges the frames in that response", false, Field.Integer),
-                    new("wait", "Seconds to wait for a frame, from 0 to 60. The server may respond sooner", false, Field.Integer),
+                    new("since", "The 'next' value from the previous response. Sending it acknowledges the messages in that response", false,
+                        Field.Integer),
+                    new("wait", "Seconds to wait for a message, from 0 to 60. The server may respond sooner", false, Field.Integer),
                 ],
                 AnswerExample =
                     """{"channel":"9f84ad8971184f03a87fa4aa92214903","next":1,"frames":[{"type":"ack","message_id":"m-1","code":null}]}""",
@@ -177,7 +178,8 @@ internal sealed class AgentRoutes(
             .Get(
                 "/{worker_id}",
                 sockets.Handle,
-                new RouteDoc("Exchange frames over WebSocket") { Status = 101, Codes = [ApiError.WorkerMismatch, ApiError.WorkerNotRegistered] }
+                new RouteDoc("Exchange worker protocol messages over WebSocket")
+                    { Status = 101, Codes = [ApiError.WorkerMismatch, ApiError.WorkerNotRegistered] }
             );
     }
 }

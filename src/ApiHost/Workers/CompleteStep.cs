@@ -33,7 +33,7 @@ internal sealed class CompleteStep(AgentClients clients, ApiSettings settings)
             await ProblemAnswer.Write(
                 context,
                 ApiError.FromWire(receipt.Code ?? ApiError.StaleAssignment),
-                "The result was rejected because the assignment is no longer current."
+                "The result was rejected because the run is no longer assigned to this worker."
             );
         else
             await Answer.Bytes(

@@ -25,7 +25,7 @@ internal sealed class Registrations(AgentClients clients, ApiSettings settings)
         new TextShape("", MaxName));
 
     private static readonly ListShape HeldShape = new(
-        "The runs that the worker holds. 'waits' is true if a run's command is queued because the worker has reached 'max_concurrency'",
+        "The runs that are assigned to the worker. 'waits' is true if a run's command is queued because the worker has reached 'max_concurrency'",
         new MapShape(
             "",
             new("session_id", new IntegerShape("The run ID", 1, long.MaxValue), true),

@@ -132,7 +132,7 @@ public sealed partial class CredentialLeases(
     )
     {
         var granted = new GrantedLeases();
-        var problem = Refusal.Of(ApiError.StaleAssignment, "the run is no longer at this step");
+        var problem = Refusal.Of(ApiError.StaleAssignment, "the run has already moved on from this step");
         try
         {
             foreach (var row in rows)
@@ -176,7 +176,7 @@ public sealed partial class CredentialLeases(
         }
         catch (Exception e) when (Outage.Is(e))
         {
-            problem = Refusal.Of(ApiError.Unavailable, "the run is unreachable, so no credentials were issued");
+            problem = Refusal.Of(ApiError.Unavailable, "the server could not read the run's state, so no credentials were issued");
         }
 
         granted.Dispose();

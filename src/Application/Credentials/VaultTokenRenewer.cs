@@ -57,7 +57,7 @@ public sealed partial class VaultTokenRenewer(ServerVault vault, TimeProvider ti
         while (await timer.WaitForNextTickAsync(stoppingToken));
     }
 
-    [LoggerMessage(9510, LogLevel.Warning, "Vault access needs attention: {Problem}")]
+    [LoggerMessage(9510, LogLevel.Warning, "There is a problem with the server's access to Vault: {Problem}")]
     private partial void LogProblem(string problem);
 
     [LoggerMessage(9511, LogLevel.Warning, "The server's Vault token was not revoked and remains valid until it expires: {Problem}")]

@@ -37,7 +37,7 @@ public abstract class ProposalService<T>(IProposalStore<T> store, TimeProvider t
 
     /// <summary>Creates the refusal for a tenant that has the maximum number of open proposals.</summary>
     protected static Edit<T> RefuseTooMany(int maxOpen) =>
-        Edit<T>.Refused(ApiError.TooManyProposals, $"{maxOpen} proposals are already waiting for an admin.");
+        Edit<T>.Refused(ApiError.TooManyProposals, $"{maxOpen} proposals are already waiting for an admin to review them.");
 
     /// <summary>Runs before an acceptance is saved. Returns the final outcome, or null to continue and save the decision.</summary>
     protected abstract Task<Edit<T>?> BeginAcceptanceAsync(Author author, T proposal, string? notes, CancellationToken cancellationToken);

@@ -51,7 +51,7 @@ public sealed class RetentionService(IRetentionStore store, IEvidenceReader evid
         var hold = new RetentionHold(kind, subject, reason, author.Actor.Subject, now);
         return await store.Hold(hold, author.CreateAuditEntry(now, "retention.hold", GetHoldId(hold), reason))
             ? new(hold) { IsNew = true }
-            : Edit<RetentionHold>.Refused(ApiError.AlreadyHeld, $"There is already a hold on {GetHoldId(hold)}.");
+            : Edit<RetentionHold>.Refused(ApiError.AlreadyHeld, $"There is already a legal hold on {GetHoldId(hold)}.");
     }
 
     /// <summary>Lifts a legal hold.</summary>

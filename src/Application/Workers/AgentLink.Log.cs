@@ -4,12 +4,12 @@ namespace Cavra.Actors.Application.Workers;
 
 public sealed partial class AgentLink
 {
-    [LoggerMessage(5301, LogLevel.Warning, "Rejected a frame from worker {WorkerId}: {Reason}")]
+    [LoggerMessage(5301, LogLevel.Warning, "Rejected a message from worker {WorkerId}: {Reason}")]
     private partial void Refused(string workerId, string reason);
 
-    [LoggerMessage(5302, LogLevel.Error, "Worker {WorkerId}: failed to deliver frames to run {SessionId}")]
+    [LoggerMessage(5302, LogLevel.Error, "Worker {WorkerId}: failed to deliver messages to run {SessionId}")]
     private partial void ReportFailed(Exception e, string workerId, long sessionId);
 
-    [LoggerMessage(5303, LogLevel.Warning, "Worker {WorkerId}: run {SessionId} is unreachable, so its frames are queued: {Reason}")]
+    [LoggerMessage(5303, LogLevel.Warning, "Worker {WorkerId}: run {SessionId} is unreachable, so its messages are queued: {Reason}")]
     private partial void Retrying(string workerId, long sessionId, string reason);
 }

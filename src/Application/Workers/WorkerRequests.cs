@@ -38,15 +38,15 @@ public static class WorkerRequests
     public static string? FindInvalidField(AgentRegistration? request) => request switch
     {
         null => "the registration is missing",
-        _ when !AreNames(request.Capabilities) => $"capabilities must be at most {MaxItems} names, each of {NameRule}",
-        _ when !AreNames(request.Sandbox) => $"sandbox must be at most {MaxItems} names, each of {NameRule}",
+        _ when !AreNames(request.Capabilities) => $"capabilities must be a list of at most {MaxItems} names, each with {NameRule}",
+        _ when !AreNames(request.Sandbox) => $"sandbox must be a list of at most {MaxItems} names, each with {NameRule}",
         _ when !IsName(request.NetworkSegment, MaxName) => $"network_segment must be {NameRule}",
         _ when request.Version is not null && !IsName(request.Version, MaxName) => $"version must be {NameRule}",
         _ when request.Environments.IsDefaultOrEmpty || request.Environments.Length > 3 || !request.Environments.All(Enum.IsDefined) =>
             "environments must list dev, staging or prod",
         { MaxConcurrency: < 1 or > MaxConcurrency } => $"max_concurrency must be from 1 to {MaxConcurrency}",
         _ when request.Labels is not { Count: <= MaxItems } || !request.Labels.All(l => IsName(l.Key, MaxName) && IsText(l.Value, MaxName)) =>
-            $"labels must be at most {MaxItems} strings of at most {MaxName} characters",
+            $"labels must contain at most {MaxItems} strings of at most {MaxName} characters",
         _ => null,
     };
 
@@ -54,11 +54,11 @@ public static class WorkerRequests
     public static string? FindInvalidField(AgentHeartbeat? request) => request switch
     {
         null => "the heartbeat is missing",
-        { State: { } state } when !Enum.IsDefined(state) => "state must be a worker state",
+        { State: { } state } when !Enum.IsDefined(state) => "state must be a valid worker state",
         { CurrentLoad: < 0 or > MaxConcurrency * 10 } => $"current_load must be from 0 to {MaxConcurrency * 10}",
         _ when request.Sessions.IsDefault || request.Sessions.Length > MaxConcurrency
             || !request.Sessions.All(s => s is { SessionId.Value: > 0 } && IsName(s.AssignmentId.Value, MaxName)) =>
-            $"sessions must be at most {MaxConcurrency} items, each with session_id and assignment_id",
+            $"sessions must contain at most {MaxConcurrency} items, each with session_id and assignment_id",
         _ => null,
     };
 
@@ -73,10 +73,12 @@ public static class WorkerRequests
     public static string? FindInvalidField(LoginRequest? request) => request switch
     {
         null => "the request is missing",
-        _ when !IsName(request.Host, InventoryHost.MaxName) || !IsName(request.Login, InventoryHost.MaxName) => "host and login must be host names",
+        _ when !IsName(request.Host, InventoryHost.MaxName) || !IsName(request.Login, InventoryHost.MaxName) =>
+            "the 'host' and 'login' fields must be valid host names",
         _ when !IsNonce(request.Nonce) => $"nonce must be {NonceLength} hex digits",
         _ when !IsName(request.PublicKey, MaxId) || !SshAuthority.Takes(request.PublicKey) => "public_key must be a key of type ecdsa-sha2-nistp256",
-        _ when !Enum.IsDefined(request.Call) => "call must identify the step, its preview or its artifacts",
+        _ when !Enum.IsDefined(request.Call) =>
+            "the 'call' field must specify the purpose of the SSH login: running the step, running its preview or collecting its artifacts",
         _ => FindInvalidField(request.Run),
     };
 

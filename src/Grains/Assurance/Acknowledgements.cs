@@ -33,7 +33,7 @@ internal static class Acknowledgements
             || WorkerHealthRules.Judge(await HealthFacts.Of(assurance, actor.Tenant), new(), assurance.Now()).HealthId == said.About;
         return known
             ? await Keep(assurance, actor, AssuranceNames.HealthAlertAck, [said], bulk: false, traceId)
-            : AssuranceReply.No(ApiError.NotFound, "Health state not found.");
+            : AssuranceReply.No(ApiError.NotFound, "The worker health report was not found.");
     }
 
     public static async Task<AssuranceReply> Retry(AssuranceService assurance, IGrainFactory grains, Actor actor, Acknowledge said, string? traceId)

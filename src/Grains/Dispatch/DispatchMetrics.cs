@@ -29,7 +29,7 @@ internal sealed class DispatchMetrics
         meter.CreateObservableGauge(
             "dispatch_unmatched_sessions",
             Unmatched,
-            description: "Number of queued runs, by the unmet requirement of the closest matching worker"
+            description: "Number of queued runs, grouped by the requirement that the best-matching worker does not meet"
         );
     }
 

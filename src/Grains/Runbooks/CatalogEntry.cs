@@ -30,7 +30,7 @@ internal sealed record CatalogEntry(RunbookDocument Document, Runbook Runbook)
 
     internal static Refusal TooNew(NewestField field, int level) => Refusal.Of(
         ApiError.ClusterUpgrading,
-        $"{field.Path} requires format level {field.Level}, but the cluster is at level {level} because some servers or workers run an "
+        $"{field.Path} requires data format level {field.Level}, but the cluster is at level {level} because some servers or workers run an "
             + "earlier release. List them with `cavra cluster status`, upgrade them, and try again.");
 
     internal static Refusal NotFound(string id) => Refusal.Of(ApiError.RunbookNotFound, $"Runbook {id} not found.");

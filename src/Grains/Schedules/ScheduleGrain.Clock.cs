@@ -112,7 +112,7 @@ internal sealed partial class ScheduleGrain
         catch (Exception e)
         {
             // The run may exist although the answer was lost: the next tick looks for it first.
-            LogNotStarted(e, schedule.Name, "the outcome of the start request is unknown");
+            LogNotStarted(e, schedule.Name, "could not determine whether the run was started");
             return null;
         }
 

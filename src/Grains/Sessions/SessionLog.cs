@@ -9,7 +9,8 @@ internal static partial class SessionLog
     [LoggerMessage(2041, LogLevel.Warning, "Run {SessionId}: could not read from the database; retrying shortly")]
     public static partial void LoadFailed(ILogger log, Exception e, SessionId sessionId);
 
-    [LoggerMessage(2042, LogLevel.Warning, "Run {SessionId}: another activation wrote after event {Seq}; deactivating this one")]
+    [LoggerMessage(2042, LogLevel.Warning,
+        "Run {SessionId}: another instance of the run's grain wrote after event {Seq}; deactivating this instance")]
     public static partial void Conflict(ILogger log, SessionId sessionId, long seq);
 
     [LoggerMessage(

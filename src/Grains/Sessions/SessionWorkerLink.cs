@@ -40,14 +40,14 @@ internal sealed class SessionWorkerLink(SessionContext context, StoredSession st
         ForgetSent();
         ForgetActivity();
         if (isRecent && stored.Current!.Former is { Placement: { } former })
-            _releases.Enqueue((former.Worker!.Value, former.Assignment!.Value, "the assignment has ended"));
+            _releases.Enqueue((former.Worker!.Value, former.Assignment!.Value, "the run is no longer assigned to this worker"));
     }
 
     /// <summary>Notes that a commit took the session from its worker.</summary>
     public void NoteCommit(Session? before, Session after)
     {
         if (before?.Placement is not { HasWorker: true } was || was.Assignment == after.Placement.Assignment) return;
-        var reason = after.Ended ? $"run {after.State.WireName()}" : "the assignment has ended";
+        var reason = after.Ended ? $"run {after.State.WireName()}" : "the run is no longer assigned to this worker";
         _releases.Enqueue((was.Worker!.Value, was.Assignment!.Value, reason));
     }
 
@@ -58,7 +58,7 @@ internal sealed class SessionWorkerLink(SessionContext context, StoredSession st
     {
         if (stored.Current is not { } session || session.IsCurrent(worker, assignment)) return;
         if (session.Placement.Kind == PlacementKind.Seeking && assignment == SessionFrames.Request(session).Assignment) return;
-        _releases.Enqueue((worker, assignment, "the assignment has ended"));
+        _releases.Enqueue((worker, assignment, "the run is no longer assigned to this worker"));
     }
 
     /// <summary>

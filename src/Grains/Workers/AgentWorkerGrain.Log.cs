@@ -19,7 +19,7 @@ internal sealed partial class AgentWorkerGrain
     [LoggerMessage(2004, LogLevel.Warning, "Worker {WorkerId} was declared lost, affecting {Sessions} run(s)")]
     private partial void LogSessionsLost(WorkerId workerId, int sessions);
 
-    [LoggerMessage(2005, LogLevel.Debug, "Worker {WorkerId}: could not send a frame; treating the channel as closed")]
+    [LoggerMessage(2005, LogLevel.Debug, "Worker {WorkerId}: could not send a message; treating the connection as closed")]
     private partial void LogChannelFailed(Exception error, WorkerId workerId);
 
     [LoggerMessage(2006, LogLevel.Debug, "Worker {WorkerId}: could not notify another grain")]

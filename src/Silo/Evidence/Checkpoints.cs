@@ -199,19 +199,20 @@ internal sealed partial class Checkpoints(
 
     private sealed record Asked(AnchoredHead Head, TaskCompletionSource<AnchorLine> Answer);
 
-    [LoggerMessage(9500, LogLevel.Error, "Checkpoints are postponed until signing works again. {Problem}")]
+    [LoggerMessage(9500, LogLevel.Error, "Evidence checkpoints are postponed until signing works again. {Problem}")]
     private partial void LogNotSigned(string problem);
 
-    [LoggerMessage(9501, LogLevel.Information, "Evidence signing has recovered. Anchored {Runs} postponed runs.")]
+    [LoggerMessage(9501, LogLevel.Information, "Evidence signing has recovered. Wrote the postponed checkpoints for {Runs} runs.")]
     private partial void LogSigningResumed(int runs);
 
-    [LoggerMessage(2211, LogLevel.Error, "Cannot write the anchor file; {Heads} chain heads are postponed to the next checkpoint")]
+    [LoggerMessage(2211, LogLevel.Error,
+        "Cannot write the evidence anchor file; the latest event hashes of {Heads} runs will be included in the next checkpoint")]
     private partial void LogNotWritten(Exception error, int heads);
 
     [LoggerMessage(
         2212,
         LogLevel.Warning,
-        "Could not read the chain heads written since {Since:o}. Inactive runs will be anchored when their evidence is requested"
+        "Could not read the event hashes written since {Since:o}. Inactive runs will be checkpointed when their evidence is requested"
     )]
     private partial void LogNotTakenUp(Exception error, DateTimeOffset since);
 }

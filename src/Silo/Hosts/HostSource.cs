@@ -47,7 +47,7 @@ public sealed record HostSource
         {
             var sources = JsonSerializer.Deserialize<ImmutableArray<HostSource>>(File.ReadAllBytes(path), Json);
             if (sources.IsDefault || sources.Length > MaxSources)
-                throw new SettingException(setting.Variable, $"must refer to a file that lists at most {MaxSources} sources");
+                throw new SettingException(setting.Variable, $"must refer to a file that lists at most {MaxSources} host sources");
             foreach (var source in sources)
             {
                 if (source.Problem() is { } problem) throw new SettingException(setting.Variable, $"{path}: the source '{source.Name}' {problem}");
@@ -64,11 +64,11 @@ public sealed record HostSource
     private string? Problem()
     {
         if (Name.Length is 0 or > HostImportOptions.MaxSource) return $"must have a name of 1 to {HostImportOptions.MaxSource} characters";
-        if (Tenant.Length == 0) return "must have a tenant";
-        if (EnvironmentWords.Parse(EnvironmentMap) is null) return "must have a valid environment_map, such as test=staging, qa=staging";
-        if (Url is null == Program is null) return "must have either url or program, but not both";
+        if (Tenant.Length == 0) return "must specify the tenant in the 'tenant' field";
+        if (EnvironmentWords.Parse(EnvironmentMap) is null) return "must have a valid 'environment_map' field, such as test=staging, qa=staging";
+        if (Url is null == Program is null) return "must set either the 'url' field or the 'program' field, but not both";
         if (Program is { } program && (program.IsDefaultOrEmpty || !Path.IsPathRooted(program[0])))
-            return "must specify program as an absolute path followed by its arguments";
+            return "must set 'program' to an absolute path followed by its arguments";
         if (Url is { } url && !IsPrivate(url)) return "must use an https URL; http is only allowed for localhost";
         return Interval >= TimeSpan.FromSeconds(10) && Interval <= TimeSpan.FromDays(7) ? null : "must set 'every' to an interval from 10s to 7d";
     }

@@ -32,6 +32,7 @@ internal sealed partial class ClusterFormat(SiloStorage storage, SiloSettings se
         return true;
     }
 
-    [LoggerMessage(2551, LogLevel.Information, "The cluster is at format level {Level} (latest: {Newest}). Members on an earlier release: {Older}")]
+    [LoggerMessage(2551, LogLevel.Information,
+        "The cluster is using data format level {Level} (latest: {Newest}). Members on an earlier release: {Older}")]
     private partial void LogFormat(int level, int newest, string older);
 }

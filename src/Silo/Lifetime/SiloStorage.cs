@@ -34,7 +34,7 @@ public sealed class SiloStorage(SiloSettings settings, SiloPlace place, TimeProv
 
     /// <summary>The secrets that all hosts of the installation share.</summary>
     public InstallationSecrets Secrets => Storage is not null && _secrets is { } secrets ? secrets
-        : throw new InvalidOperationException("This server only runs the database.");
+        : throw new InvalidOperationException("This server runs only the database.");
 
     /// <summary>Connection string for people and tools on this machine (dev.json).</summary>
     public string ConnectionString => _cluster?.OwnerConnectionString ?? settings.Database ?? "";

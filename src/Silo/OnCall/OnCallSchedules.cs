@@ -132,7 +132,7 @@ internal sealed partial class OnCallSchedules(
             (known.Shifts, known.ReadAt) = ([], now);
             _kept.Save(known.Source, new(now, []));
             throw new OnCallException(
-                $"PagerDuty lists no on-calls for {source.Id}, and reading the schedule failed: {e.Message}. "
+                $"PagerDuty lists no on-call shifts for {source.Id}, and reading the schedule failed: {e.Message}. "
                     + "Check the ID and the key's permissions, or add the schedule to an escalation policy");
         }
     }

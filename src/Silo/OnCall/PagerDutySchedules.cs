@@ -80,7 +80,7 @@ internal sealed class PagerDutySchedules(HttpClient http)
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
         {
-            throw new OnCallException("PagerDuty's response is not a valid list of on-calls");
+            throw new OnCallException("PagerDuty's response is not a valid list of on-call shifts");
         }
     }
 

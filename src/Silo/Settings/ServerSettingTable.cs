@@ -18,7 +18,7 @@ public static class ServerSettingTable
     public static readonly Setting<int> ApiPort = Setting.Number("API_PORT", 8080, 0, 65535,
         "Port for the API, or for a silo's health checks and metrics. 0 selects a free port and writes it to dev.json.");
     public static readonly Setting AgentCertificate = new("AGENT_TLS:CERT", "", "a path",
-        "Server certificate (PEM) presented to workers on the agent port and the gateway. Default: issued by the built-in CA at each start.");
+        "Server certificate (PEM) presented to workers on the worker port and the gateway. Default: issued by the built-in CA at each start.");
     public static readonly Setting AgentKey = new(
         "AGENT_TLS:KEY", "", "a path", "Private key (PEM) for the server certificate presented to workers.");
     public static readonly Setting AgentAuthority = new("AGENT_TLS:CA", "", "a path",

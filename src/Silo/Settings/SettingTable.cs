@@ -18,7 +18,7 @@ public static class SettingTable
     public static readonly Setting Database = new("DATABASE", "", "a PostgreSQL connection string",
         "Database to connect to. Default: a built-in PostgreSQL database in the data directory.");
     public static readonly Setting<TimeSpan> SlaProd = Setting.Duration("APPROVALS:SLA:PROD", DurationText.Format(Sessions.ApprovalSlaProd),
-        "1s", "30d", "Approval timeout in prod. An expired approval is replaced by a new one.");
+        "1s", "30d", "Approval timeout in prod. When an approval request expires, a new request replaces it.");
     public static readonly Setting<TimeSpan> SlaStaging = Setting.Duration("APPROVALS:SLA:STAGING", DurationText.Format(Sessions.ApprovalSlaStaging),
         "1s", "30d", "Approval timeout in staging.");
     public static readonly Setting<TimeSpan> SlaDev = Setting.Duration("APPROVALS:SLA:DEV", DurationText.Format(Sessions.ApprovalSlaDev), "1s", "30d",
@@ -47,14 +47,14 @@ public static class SettingTable
     public static readonly Setting<TimeSpan> FailoverGrace = Setting.Duration("WORKERS:FAILOVER_GRACE", DurationText.Format(Workers.FailoverGrace),
         "10ms", "1h", "Grace period for a worker to reconnect before its runs treat it as lost.");
     public static readonly Setting<TimeSpan> Checkpoint = Setting.Duration("EVIDENCE:CHECKPOINT", "5s", "100ms", "1h",
-        "How often the hash chains of updated runs are anchored (docs/guides/evidence.md).");
+        "How often the latest event hashes of updated runs are written to a signed checkpoint (docs/guides/evidence.md).");
     public static readonly Setting EvidenceKey = new("EVIDENCE:KEY", "", "a path",
         "EC P-256 private key (PEM) that signs evidence. Must be the same on all servers. Default: a key stored encrypted in the database.");
     public static readonly Setting KeyFile = new("SECRETS:KEY_FILE", "", "a path",
         "Key file that encrypts credentials and keys in the database (docs/guides/credentials.md). Must be the same on all "
             + "servers. Default: generated in the data directory.");
     public static readonly Setting LostKey = new("SECRETS:LOST_KEY", "", "a key ID",
-        "Discards all values that were encrypted with this permanently lost key.");
+        "ID of an encryption key that is permanently lost. All values that were encrypted with that key are discarded.");
     public static readonly Setting PolicyData = new("POLICY:DATA", "", "a path",
         "Policy file, reloaded when it changes. Default: the built-in policy.");
     public static readonly Setting OpaUrl = new("OPA:URL", "", "an http or https URL without a path",
@@ -76,7 +76,7 @@ public static class SettingTable
     public static readonly Setting<int> ConnectorConcurrency = Setting.Number("CONNECTORS:CONCURRENCY", 4, 1, 32,
         "Maximum number of notifications that a connector sends in parallel.");
     public static readonly Setting<bool> LiveRetries = Setting.Flag("ASSURANCE:LIVE_RETRIES",
-        "Perform scheduled audit retries instead of only simulating them (docs/guides/assurance.md).");
+        "Lets scheduled jobs retry failed audit deliveries instead of only simulating the retries (docs/guides/assurance.md).");
     public static readonly Setting HostSources = new("HOSTS:SOURCES", "", "a path", "JSON file of scheduled host imports (docs/guides/importing-hosts.md).");
     public static readonly Setting OnCall = new("ON_CALL:SCHEDULES", "", "a path",
         "JSON file of on-call schedules, reloaded when it changes (docs/guides/on-call.md).");

@@ -73,7 +73,8 @@ internal sealed partial class WorkerEndpointGrain(
     public Task<EndpointReply<bool>> NoteLeasesAsync(CredentialRun run, byte[] notes)
     {
         var parsed = ParseNotes(notes);
-        var problem = parsed.IsDefault ? $"notes must be at most {WorkerRequests.MaxItems} valid lease notes" : WorkerRequests.FindInvalidField(run);
+        var problem = parsed.IsDefault
+            ? $"'notes' must be a list of at most {WorkerRequests.MaxItems} valid lease status updates" : WorkerRequests.FindInvalidField(run);
         return ServeAsync<bool>(problem, async worker =>
         {
             await leases.Note(worker.Identity.Worker, run, parsed);

@@ -25,7 +25,7 @@ internal sealed partial class AssignmentManager
     [LoggerMessage(
         3406,
         LogLevel.Warning,
-        "run {SessionId} step {StepNumber} attempt {Attempt} from before the restart is reported as {Outcome}"
+        "run {SessionId} step {StepNumber} attempt {Attempt} was started before the worker restarted; reporting its outcome as {Outcome}"
     )]
     private static partial void LogRecovered(ILogger logger, long sessionId, int stepNumber, int attempt, StepOutcome outcome);
 
@@ -35,9 +35,9 @@ internal sealed partial class AssignmentManager
     [LoggerMessage(3408, LogLevel.Error, "run {SessionId} step {StepNumber}: the step runner failed")]
     private static partial void LogFault(ILogger logger, long sessionId, int stepNumber, Exception error);
 
-    [LoggerMessage(3409, LogLevel.Warning, "received an unexpected frame from the server: {Frame}")]
+    [LoggerMessage(3409, LogLevel.Warning, "received an unexpected protocol message from the server: {Frame}")]
     private static partial void LogUnexpected(ILogger logger, string frame);
 
-    [LoggerMessage(3410, LogLevel.Error, "the server could not parse a {Frame} frame and dropped it: expected {Expected} at {Path}")]
+    [LoggerMessage(3410, LogLevel.Error, "the server could not parse a {Frame} message and dropped it: expected {Expected} at {Path}")]
     private static partial void LogMalformed(ILogger logger, string frame, string path, string expected);
 }

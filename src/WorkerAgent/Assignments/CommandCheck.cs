@@ -53,19 +53,19 @@ internal sealed class CommandCheck(WorkerId worker, IStepPolicy policy, IStepDig
         if (planned is null)
             return $"step {step.Number} has no rollback";
         if (!planned.Equals(command.Command))
-            return "the command does not match the plan";
+            return "the command sent to the worker does not match the run's plan";
         if (!string.Equals(digest, command.Digest, StringComparison.OrdinalIgnoreCase))
-            return "the digest does not match the plan";
+            return "the digest sent to the worker does not match the run's plan";
         return string.Equals(digests.Compute(assignment, step, command.IsRollback), command.Digest, StringComparison.OrdinalIgnoreCase)
             ? TokenMismatch(assignment, step, command)
-            : "the digest does not match the command to be run";
+            : "the digest sent to the worker does not match the command to be run";
     }
 
     /// <summary>An approval names one run of one step of one session on one worker; on anything else it is void.</summary>
     private string? TokenMismatch(AssignFrame assignment, PlannedStep step, CommandFrame command)
     {
         if (command.ApprovalToken is not { } token)
-            return NeedsApproval(assignment, step, command) ? "the plan requires approval, but the command has none" : null;
+            return NeedsApproval(assignment, step, command) ? "the plan requires approval, but the command was sent without an approval" : null;
         var expected = ApprovalBinding.Token(
             assignment.TenantId,
             assignment.SessionId,

@@ -50,7 +50,7 @@ internal sealed class GivenFiles(IAgentServer server, WorkFolders folders)
     {
         // The digest came over the wire.
         if (!InputFile.IsDigest(file.Sha256))
-            throw new IOException("its digest is invalid");
+            throw new IOException("the file's digest is invalid");
         var folder = folders.FilesAt(command.AssignmentId);
         var path = Path.Combine(folder, file.Sha256);
         if (File.Exists(path))

@@ -119,7 +119,7 @@ internal static class StepReports
         Traceparent = command.Traceparent,
         Status = StepOutcome.Unknown,
         Reason = StepReason.WorkerLost,
-        Detail = "this worker does not hold the assignment",
+        Detail = "the run is not assigned to this worker",
     };
 
     /// <summary>A command that this program failed at, by a fault of its own.</summary>

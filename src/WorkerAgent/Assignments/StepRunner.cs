@@ -70,7 +70,7 @@ internal sealed partial class StepRunner(
         var intended = Note(new IntentRecord(run.Key, command.SessionId, command.Digest) { Hosts = hosts });
         var end = await HasTurn(command, run)
             ? await Begun(assignment, step, command, run)
-            : StepEnd.NotRun(StepReason.Cancelled, "stopped while waiting in the queue");
+            : StepEnd.NotRun(StepReason.Cancelled, "the step was stopped while waiting in the queue");
         // The end counts behind this line: a copy of the command that is on its way must find it in the journal, or it would run.
         await intended;
         return end;
@@ -82,7 +82,8 @@ internal sealed partial class StepRunner(
         {
             // The session waits for the end of a step that it stopped, not for that of an assignment which it revoked.
             if (!await HoldsLease(command, run.Stop.Token))
-                return run.IsRevoked ? null : StepEnd.NotRun(StepReason.Cancelled, "stopped while waiting for confirmation from the server");
+                return run.IsRevoked ? null : StepEnd.NotRun(StepReason.Cancelled,
+                    "the step was stopped while waiting for confirmation from the server");
             using var span = StepSpans.Begin(command, step?.SandboxProfile);
             var end = await Execute(assignment, step, command, run);
             StepSpans.End(span, end);
@@ -250,7 +251,7 @@ internal sealed partial class StepRunner(
     [LoggerMessage(
         EventId = 3212,
         Message = "run {SessionId} step {StepNumber} attempt {Attempt} ended: {Outcome}, reason {Reason}, exit code {ExitCode}, after {ExecutionMs} "
-            + "ms under {SandboxProfile}"
+            + "ms in sandbox profile {SandboxProfile}"
     )]
     private static partial void LogEnded(
         ILogger logger,

@@ -197,6 +197,6 @@ internal sealed partial class AgentConnection(
     [LoggerMessage(3003, LogLevel.Warning, "heartbeat failed ({Code}): {Problem}")]
     private static partial void LogNoHeartbeat(ILogger logger, string code, string problem);
 
-    [LoggerMessage(3004, LogLevel.Error, "the channel failed because of an error in the worker")]
+    [LoggerMessage(3004, LogLevel.Error, "the connection to the server failed because of an error in the worker")]
     private static partial void LogFault(ILogger logger, Exception error);
 }

@@ -120,7 +120,7 @@ internal sealed partial class HttpAgentServer : IAgentServer
         catch (Exception error) when (!cancellationToken.IsCancellationRequested)
         {
             socket.Dispose();
-            throw new AgentServerException("unreachable", $"the channel cannot be opened: {Reason(error)}", error);
+            throw new AgentServerException("unreachable", $"cannot open a connection to the server: {Reason(error)}", error);
         }
     }
 

@@ -40,7 +40,7 @@ internal sealed class WebSocketAgentLink(WebSocket socket, Action<string> badFra
         }
         catch (Exception error) when (error is WebSocketException or ObjectDisposedException or InvalidOperationException or IOException)
         {
-            throw new AgentServerException("unreachable", $"the channel was lost: {error.Message}", error);
+            throw new AgentServerException("unreachable", $"the connection to the server was lost: {error.Message}", error);
         }
     }
 
@@ -62,7 +62,7 @@ internal sealed class WebSocketAgentLink(WebSocket socket, Action<string> badFra
         }
         catch (Exception error) when (error is WebSocketException or ObjectDisposedException or InvalidOperationException or IOException)
         {
-            throw new AgentServerException("unreachable", $"the channel was lost: {error.Message}", error);
+            throw new AgentServerException("unreachable", $"the connection to the server was lost: {error.Message}", error);
         }
     }
 

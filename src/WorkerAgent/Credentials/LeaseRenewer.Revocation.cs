@@ -24,7 +24,7 @@ internal sealed partial class LeaseRenewer
         await _renewing;
         // The step can fail and end before the next renewal notices the expiry.
         foreach (var lease in granted.Items.Where(lease => failure is null && IsLeasedAtVault(lease) && _plan.HasEnded(lease.LeaseId)))
-            MarkExpired(lease, "it was not renewed in time");
+            MarkExpired(lease, "the lease was not renewed in time");
         granted.Dispose();
         foreach (var secret in _secrets.Values)
             secret.Wipe();
@@ -39,7 +39,8 @@ internal sealed partial class LeaseRenewer
         if (lease.Source == CredentialSource.Local)
             return treeGone
                 ? Note(lease, LeaseChange.Revoked)
-                : Note(lease, LeaseChange.Unproven) with { Detail = "one of the step's processes could not be killed and may still hold it" };
+                : Note(lease, LeaseChange.Unproven) with
+                    { Detail = "one of the step's processes could not be killed and may still hold the credential" };
         var wasRead = _secrets.ContainsKey(lease.LeaseId);
         var wasAnswered = _revocations.TryGetValue(lease.LeaseId, out var leaseProblem);
         var expiry = _expired.GetValueOrDefault(lease.LeaseId);

@@ -242,7 +242,7 @@ internal sealed partial class LeaseRenewer(
         // Past max_ttl, Vault reports only that the lease is not found.
         var why = _capped.Contains(lease.LeaseId) ? MaxTtlReached : lastProblem;
         LogLost(log, run.SessionId.Value, run.StepNumber, lease.CredentialId, why);
-        return _expired.GetOrAdd(lease.LeaseId, $"its Vault lease expired during the step: {why}");
+        return _expired.GetOrAdd(lease.LeaseId, $"the credential's Vault lease expired during the step: {why}");
     }
 
     private IDisposable Correlate(GrantedLease? lease = null) => VaultCorrelation.BeginStep(

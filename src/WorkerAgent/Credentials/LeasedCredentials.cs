@@ -55,7 +55,7 @@ internal sealed class LeasedCredentials(
         catch (Exception error)
             when (error is VaultException or AgentServerException or SecretMemoryException or SecretRefusedException or OperationCanceledException)
         {
-            var why = error is OperationCanceledException ? "stopped while waiting for credentials" : error.Message;
+            var why = error is OperationCanceledException ? "the step was stopped while waiting for credentials" : error.Message;
             await Patiently(hold.End(treeGone: true, why));
             return StepCredentials.Refused(why);
         }

@@ -69,7 +69,7 @@ internal sealed partial class CommandProcess
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            return ([], "stopped while saving artifacts, so none were saved");
+            return ([], "the step was stopped while saving artifacts, so no artifacts were saved");
         }
         catch (Exception error) when (
             error is AgentServerException or IOException or UnauthorizedAccessException or OperationCanceledException or SandboxException)
@@ -98,7 +98,8 @@ internal sealed partial class CommandProcess
             return Task.CompletedTask;
         var named = left.Take(MostNamed).Select(f => $"{f.Name} ({FileKeeper.Bytes(f.Size)})");
         var names = string.Join(", ", named) + (left.Count > MostNamed ? ", ..." : "");
-        return pump.Say($"files left in /work are deleted when the run ends: {step.Redactor.Text(names)}. Use keep to save them as artifacts\n");
+        return pump.Say($"files left in /work are deleted when the run ends: {step.Redactor.Text(names)}. List them under 'keep' to save "
+            + "them as artifacts\n");
     }
 
     private static bool Uses(PlannedStep step, string name) =>

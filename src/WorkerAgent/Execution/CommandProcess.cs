@@ -101,7 +101,7 @@ internal sealed partial class CommandProcess(ISandboxLauncher launcher, TargetRe
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            return StepEnd.NotRun(StepReason.Cancelled, "stopped before it ran");
+            return StepEnd.NotRun(StepReason.Cancelled, "the step was stopped before it ran");
         }
         catch (OperationCanceledException) when (host is not null)
         {
@@ -211,7 +211,7 @@ internal sealed partial class CommandProcess(ISandboxLauncher launcher, TargetRe
             if (!cancellationToken.IsCancellationRequested)
                 return null;
             await Discard(process);
-            return StepEnd.NotRun(StepReason.Cancelled, "stopped before it ran");
+            return StepEnd.NotRun(StepReason.Cancelled, "the step was stopped before it ran");
         }
         catch (JournalException error)
         {

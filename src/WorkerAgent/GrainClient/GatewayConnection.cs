@@ -130,10 +130,10 @@ internal sealed class GatewayConnection : IAsyncDisposable
     private string? FindProblem(X509Certificate2 certificate, SslPolicyErrors errors)
     {
         if (!Certificate.Signed(certificate, ServerAuthentication))
-            return "its certificate is not trusted by the CA in --ca. Check that the silo has CAVRA_CLUSTER__ACCEPT_WORKERS=true";
+            return "the silo's certificate is not trusted by the CA in --ca. Check that the silo has CAVRA_CLUSTER__ACCEPT_WORKERS=true";
         return (errors & ~SslPolicyErrors.RemoteCertificateChainErrors) == SslPolicyErrors.None
             ? null
-            : $"its certificate is not valid for {Address.Host}. Add the name to the certificate, or to CAVRA_AGENT_TLS__NAMES on the silo";
+            : $"the silo's certificate is not valid for {Address.Host}. Add the name to the certificate, or to CAVRA_AGENT_TLS__NAMES on the silo";
     }
 
     /// <summary>Replaces the console lifetime, which would take over SIGTERM from the worker.</summary>

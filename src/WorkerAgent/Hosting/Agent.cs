@@ -273,11 +273,11 @@ public sealed partial class Agent : IAsyncDisposable
         }
     }
 
-    [LoggerMessage(3311, LogLevel.Information, "sandbox profile {Profile} verified: {Probes} probes were blocked")]
+    [LoggerMessage(3311, LogLevel.Information, "sandbox profile {Profile} verified: all {Probes} escape attempts were blocked")]
     private static partial void LogProven(ILogger logger, string profile, int probes);
 
     [LoggerMessage(3313, LogLevel.Warning,
-        "the verification result for sandbox profile {Profile} is {Problem}; steps that use it cannot start until a probe finishes")]
+        "the verification result for sandbox profile {Profile} is {Problem}; steps that use it cannot start until verification finishes")]
     private static partial void LogOpen(ILogger logger, string profile, string problem);
 
     [LoggerMessage(3312, LogLevel.Error, "sandbox profile {Profile} failed verification: control {Control}, probe {Probe}: {Problem}")]

@@ -19,7 +19,7 @@ public static class WorkerOptionTable
     /// <summary>All of them, in the order of the docs.</summary>
     public static IReadOnlyList<WorkerOption> All { get; } =
     [
-        new("CAVRA_WORKER__NAME", "--name", "", "the CN of its certificate", "The worker's ID."),
+        new("CAVRA_WORKER__NAME", "--name", "", "the common name (CN) of the worker's certificate", "The worker's ID."),
         new("CAVRA_WORKER__API", "--api", "", "an https URL", "The URL of the server's worker port. Separate multiple servers with commas."),
         new("CAVRA_WORKER__TRANSPORT", "--transport", TransportSettings.WebSocket, "websocket or orleans",
             "How the worker connects. With orleans, it connects directly to the silos; use this on trusted machines only (docs/guides/workers.md)."),
@@ -47,7 +47,7 @@ public static class WorkerOptionTable
             "--max-waiting",
             Text(Absent.MaxWaiting),
             "a number from 0 to 256",
-            "The maximum number of runs waiting for a person that can stay assigned to this worker when other runs need it."
+            "The maximum number of runs that stay assigned to this worker while they wait for a person, if other runs need the worker."
         ),
         new(
             "CAVRA_WORKER__HOST_ACCESS",
@@ -69,7 +69,7 @@ public static class WorkerOptionTable
             "",
             DurationText.Format(Absent.ProofMaxAge),
             "a duration from 1s to 24h",
-            "The maximum age of the last sandbox verification when a production step starts."
+            "How recently the sandbox must have been verified for a production step to start."
         ),
     ];
 

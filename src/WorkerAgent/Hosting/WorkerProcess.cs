@@ -123,6 +123,6 @@ internal static partial class WorkerProcess
     [LoggerMessage(3304, LogLevel.Error, "the server rejected this worker ({Code}): {Problem}")]
     private static partial void LogRefused(ILogger logger, string code, string problem);
 
-    [LoggerMessage(3305, LogLevel.Warning, "could not parse a frame: {Problem}")]
+    [LoggerMessage(3305, LogLevel.Warning, "could not parse a protocol message: {Problem}")]
     private static partial void LogBadFrame(ILogger logger, string problem);
 }

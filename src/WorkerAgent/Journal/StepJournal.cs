@@ -114,7 +114,7 @@ internal sealed class StepJournal : IDisposable
     private static ReadOnlySpan<byte> ReadAll(SafeFileHandle handle)
     {
         if (RandomAccess.GetLength(handle) > LargestFileBytes)
-            throw new IOException($"it is larger than {LargestFileBytes} bytes, so it is not a valid worker journal");
+            throw new IOException($"the file is larger than {LargestFileBytes} bytes, so it is not a valid worker journal");
         var content = new byte[RandomAccess.GetLength(handle)];
         var read = 0;
         while (read < content.Length && RandomAccess.Read(handle, content.AsSpan(read), read) is var more and > 0)

@@ -52,10 +52,10 @@ internal sealed class CgroupScope
         var processes = Read("pids.max");
         var memory = Read(_isUnified ? "memory.max" : "memory.limit_in_bytes");
         if (processes != Text(limits.Processes))
-            return $"pids.max is {processes}";
+            return $"the control group's process limit (pids.max) has the unexpected value {processes}";
         return long.TryParse(memory, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes) && bytes <= limits.MemoryBytes
             ? null
-            : $"the memory limit is {memory}";
+            : $"the control group's memory limit has the unexpected value {memory}";
     }
 
     /// <summary>Whether the kernel has killed a process of the group because the group had reached its memory limit.</summary>

@@ -25,7 +25,7 @@ internal sealed record MachineControls(ImmutableDictionary<string, (bool Ok, str
 
     private ControlCheck Look(string name, bool required)
     {
-        var (ok, detail) = Found.GetValueOrDefault(name, (true, "part of every sandbox"));
+        var (ok, detail) = Found.GetValueOrDefault(name, (true, "enabled in every sandbox"));
         return new ControlCheck(name, ok, required, detail);
     }
 

@@ -125,6 +125,6 @@ internal sealed class MountStage
                 4 * sizeof(ulong)
             ) != 0
         )
-            throw OwnedFd.Failed("its file system does not support ID-mapped mounts (mount_setattr)");
+            throw OwnedFd.Failed("the file system does not support ID-mapped mounts (mount_setattr)");
     }
 }

@@ -48,7 +48,7 @@ public sealed class HostSourceTests : IDisposable
     }
 
     [Theory]
-    [InlineData("""[{"name": "a", "tenant": "t"}]""", "must have either url or program")]
+    [InlineData("""[{"name": "a", "tenant": "t"}]""", "must set either the 'url' field or the 'program' field")]
     [InlineData("""[{"name": "a", "tenant": "t", "url": "http://192.0.2.1/"}]""", "must use an https URL")]
     [InlineData("""[{"name": "a", "tenant": "t", "program": ["inventory"]}]""", "absolute path")]
     [InlineData("""[{"name": "a", "tenant": "t", "url": "https://x/", "every": "1s"}]""", "interval")]

@@ -120,7 +120,7 @@ public sealed class OnCallTests : IAsyncLifetime
 
         _pagerDuty.Entries.Clear();
         await Refresh();
-        (await Problem())!.ShouldContain("PagerDuty lists no on-calls for PI7DH85");
+        (await Problem())!.ShouldContain("PagerDuty lists no on-call shifts for PI7DH85");
         schedules.RolesOf(new("acme"), "abel").ShouldBeEmpty();
     }
 

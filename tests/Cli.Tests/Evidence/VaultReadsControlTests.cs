@@ -60,7 +60,7 @@ public sealed class VaultReadsControlTests(RealVault vault) : IClassFixture<Real
         await BeginAsync();
         await WriteArchiveAsync(await ReadSecretAsync("cavra run=8 step=1 attempt=1"));
 
-        ((string)FindItems(await RunControlAsync(1, WriteLog()), "no").Single()["why"]!).ShouldContain("it was sent for run 8");
+        ((string)FindItems(await RunControlAsync(1, WriteLog()), "no").Single()["why"]!).ShouldContain("the request was sent for run 8");
     }
 
     [RealVaultFact]
@@ -131,7 +131,7 @@ public sealed class VaultReadsControlTests(RealVault vault) : IClassFixture<Real
     [InlineData("truncated line", "not a complete JSON entry")]
     [InlineData("other log", "95 more lines could not be read")]
     [InlineData("missing file", "is not in the logs")]
-    [InlineData("empty", "no audit entry from the archive's period")]
+    [InlineData("empty", "no audit entry from the period that the archive covers")]
     [InlineData("disabled device", "an audit device was disabled")]
     public async Task IncompleteLog_IsNeverYes(string damage, string problem)
     {

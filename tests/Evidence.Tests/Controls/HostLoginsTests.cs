@@ -76,7 +76,7 @@ public sealed partial class HostLoginsTests : IDisposable
 
         limits.ShouldContain("web-1 before 2026-02-20 11:00 UTC, when its log starts");
         limits.ShouldContain("web-1 after 2026-02-28 11:00 UTC, when its log ends");
-        limits.ShouldContain("2 hosts that runs used but for which no log was provided: db-1, gate");
+        limits.ShouldContain("2 hosts that were used by runs but have no log in the input: db-1, gate");
         limits.ShouldContain("zone");
     }
 

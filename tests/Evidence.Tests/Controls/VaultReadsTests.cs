@@ -49,7 +49,7 @@ public sealed class VaultReadsTests : IDisposable
     public async Task EmptyLogOrLogOfAnotherPeriod_HasNoEntryFromTheArchivesPeriod()
     {
         foreach (var line in new[] { "", Entry.Replace("2026", "2036", StringComparison.Ordinal) })
-            (await CheckAsync(line)).Unread.ShouldBe(["the logs have no audit entry from the archive's period."]);
+            (await CheckAsync(line)).Unread.ShouldBe(["the logs have no audit entry from the period that the archive covers."]);
     }
 
     private async Task<VaultReads> CheckAsync(params string[] lines)

@@ -162,7 +162,7 @@ public sealed class KilledHostsTests(ClusterWithEngine cluster, ITestOutputHelpe
             (await client.FollowToEnd(session))[^1]["event"]!.ToString().ShouldBe("session.completed", $"session {session}");
         await marks.EachRanOnce(sessions.Count);
         // Of the engine in the host, whose channel each silo takes along.
-        cluster.Running.Log("api").ShouldNotContain("the channel failed because of an error in the worker");
+        cluster.Running.Log("api").ShouldNotContain("the connection to the server failed because of an error in the worker");
         cluster.Running.Log("silo-1").ShouldNotContain("potentially indicating lock contention");
     }
 

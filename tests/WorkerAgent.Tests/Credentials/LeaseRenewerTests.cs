@@ -99,7 +99,7 @@ public sealed class LeaseRenewerTests : IAsyncLifetime, IDisposable
 
         await _renewer!.End(treeGone: true, failure: null);
 
-        _renewer.DescribeExpiry()!.ShouldStartWith("credential cred-db: its Vault lease expired");
+        _renewer.DescribeExpiry()!.ShouldStartWith("credential cred-db: the credential's Vault lease expired");
     }
 
     [Fact]

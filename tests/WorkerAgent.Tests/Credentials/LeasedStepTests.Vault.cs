@@ -110,7 +110,7 @@ public sealed partial class LeasedStepTests
         await Orchestrator.Next<StepStartedFrame>();
         await Go();
 
-        (await Orchestrator.Next<StepResultFrame>()).Detail!.ShouldContain("credential cred-db: its Vault lease expired during the step");
+        (await Orchestrator.Next<StepResultFrame>()).Detail!.ShouldContain("credential cred-db: the credential's Vault lease expired during the step");
         vault.ReadAuditResponses().Where(call => (string?)call["request"]!["path"] == "sys/leases/renew").Select(RealVault.GetCorrelationId)
             .ShouldContain(id => id!.Contains("lease=" + lease.LeaseId, StringComparison.Ordinal));
     }

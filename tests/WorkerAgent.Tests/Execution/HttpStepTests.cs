@@ -159,7 +159,7 @@ public sealed class HttpStepTests(SandboxFixture sandbox) : IClassFixture<Sandbo
         var (end, seen) = await Run("GET", server.Urls.Single());
 
         end.Outcome.ShouldBe(StepOutcome.Failed);
-        seen.Text("stderr").ShouldContain("3600 s, which exceeds the step's remaining time");
+        seen.Text("stderr").ShouldContain("3600 s, but the step would time out before then");
     }
 
     /// <summary>A request that was sent may be carried out, whoever waits for the answer.</summary>

@@ -40,9 +40,9 @@ public sealed class KeptFileTests(SandboxFixture sandbox) : IClassFixture<Sandbo
     [InlineData("for n in $(seq 21); do echo >$n.log; done", "*.log", "more than 20 files")]
     [InlineData("truncate -s 2G dump.gz", "dump.gz",
         "cannot be saved: its size is 2147 MB, but the available space is 1074 MB (CAVRA_KEPT_FILES__FILE)")]
-    [InlineData("echo pass:hunter2-hunter2 >conf", "conf", "conf was not saved: it contains the value of cred-db")]
-    [InlineData("printf hunter2-hunter2 | base64 >conf", "conf", "conf was not saved: it contains the value of cred-db")]
-    [InlineData("(seq 9999; echo hunter2-hunter2) | gzip >dump.gz", "dump.gz", "dump.gz was not saved: it contains the value of cred-db")]
+    [InlineData("echo pass:hunter2-hunter2 >conf", "conf", "conf was not saved: the file contains the value of cred-db")]
+    [InlineData("printf hunter2-hunter2 | base64 >conf", "conf", "conf was not saved: the file contains the value of cred-db")]
+    [InlineData("(seq 9999; echo hunter2-hunter2) | gzip >dump.gz", "dump.gz", "dump.gz was not saved: the file contains the value of cred-db")]
     public async Task FileThatCannotBeKept_FailsTheStep_AndNothingIsStored(string script, string keep, string why)
     {
         var (end, _) = await Run(script, [keep]);
@@ -98,7 +98,8 @@ public sealed class KeptFileTests(SandboxFixture sandbox) : IClassFixture<Sandbo
             later: later is "" or "keep" ? null : later);
 
         said.Text("status")
-            .Contains("files left in /work are deleted when the run ends: big.sql (12 MB). Use keep to save them as artifacts").ShouldBe(isSaid);
+            .Contains("files left in /work are deleted when the run ends: big.sql (12 MB). List them under 'keep' to save them as "
+                + "artifacts").ShouldBe(isSaid);
     }
 
     [SshHostsFact]

@@ -19,7 +19,7 @@ public sealed class SecretSearchTests
     [InlineData("gzip tar")]
     public void NestedArchive_IsSearched(string layers)
     {
-        Search(Pack(layers, Secret)).ShouldBe("it contains the value of cred-db");
+        Search(Pack(layers, Secret)).ShouldBe("the file contains the value of cred-db");
         Search(Pack(layers, "harmless")).ShouldBeNull();
     }
 
@@ -43,7 +43,7 @@ public sealed class SecretSearchTests
     public void HighlyCompressedArchive_IsSearchedUpToTheSizeLimit(string layers)
     {
         Search(Pack(layers, new string('a', 3 * MiB)), 4 * MiB).ShouldBeNull();
-        Search(Pack(layers, new string('a', 3 * MiB) + Secret), 4 * MiB).ShouldBe("it contains the value of cred-db");
+        Search(Pack(layers, new string('a', 3 * MiB) + Secret), 4 * MiB).ShouldBe("the file contains the value of cred-db");
         Search(Pack(layers, new string('a', 5 * MiB)), 4 * MiB).ShouldNotBeNull().ShouldContain("more than 4 MiB and more than 200 times its size");
     }
 

@@ -47,7 +47,7 @@ public sealed class ExhaustedProcessTests
             SpinWait.SpinUntil(() => proxy.Problem is not null, SandboxFixture.Generous).ShouldBeTrue();
         });
 
-        proxy.Problem.ShouldStartWith("the step's connections are delayed: ");
+        proxy.Problem.ShouldStartWith("the proxy cannot accept the step's network connections right now: ");
         using var reached = await target.AcceptSocketAsync().WaitAsync(SandboxFixture.Generous);
         await step.SendAsync("hello"u8.ToArray());
         var received = new byte[5];

@@ -64,12 +64,12 @@ internal sealed class AccountRoutes(
                 }
             )
             .RequireAuthorization(AccessPolicies.Admin);
-        group.Get("/agents", Agents, new RouteDoc("Check whether AI agents are stopped, and why") { Answer = typeof(AgentStopAnswer) });
+        group.Get("/agents", Agents, new RouteDoc("Check whether requests from AI agents are blocked, and why") { Answer = typeof(AgentStopAnswer) });
         group.Post("/agents/stop", Stop, new RouteDoc("Block all requests from the tenant's AI agents. Their active runs continue")
         {
             Answer = typeof(AgentStopAnswer),
             Body = Reason,
-            BodyExample = """{"reason":"agents restart the same service again and again"}""",
+            BodyExample = """{"reason":"agents restart the same service repeatedly"}""",
         }).RequireAuthorization(AccessPolicies.Admin);
         group.Post("/agents/resume", Resume, new RouteDoc("Allow requests from the tenant's AI agents again") { Answer = typeof(AgentStopAnswer) })
             .RequireAuthorization(AccessPolicies.Admin);

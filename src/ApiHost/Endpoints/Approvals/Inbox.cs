@@ -21,7 +21,7 @@ internal sealed class Inbox(IApprovalReader reader, ISubjectDirectory directory,
     public void Map(IEndpointRouteBuilder routes) => routes
         .MapGroup("/api/v1/approvals")
         .RequireAuthorization(AccessPolicies.Read)
-        .Get("", List, new RouteDoc("List approvals, sorted by time until they expire")
+        .Get("", List, new RouteDoc("List approvals, sorted by expiration time")
         {
             Answer = typeof(Page<ApprovalItem>),
             Query =

@@ -31,13 +31,14 @@ internal static class AssuranceFields
             id,
             about ?? fields.Label("schedule_id", "The drill schedule ID"),
             fields.OneOf("provider", "The notification provider", null, AssuranceNames.Providers.AsSpan()),
-            (shared ?? fields).Label("acknowledged_by", "The name or role of the person acknowledging. The document records the signed-in user"),
+            (shared ?? fields).Label("acknowledged_by",
+                "The name or role of the person acknowledging. The signed-in user is recorded in the response"),
             State(fields, shared is null ? absent : State(shared, absent, states), states),
             Reference(fields) ?? (shared is null ? null : Reference(shared)) ?? "",
             shared is null || Notes(fields).Length > 0 ? Notes(fields) : Notes(shared),
             fields.LabelOrNull("plan_id", "The ID of the plan that sent the notification") ?? "",
-            fields.LabelOrNull("delivery_id", "Limit the plan to the decision for this delivery"),
-            fields.LabelOrNull("audit_id", "Limit the plan to decisions for this audit package")
+            fields.LabelOrNull("delivery_id", "Limit the retry plan to this delivery"),
+            fields.LabelOrNull("audit_id", "Limit the retry plan to deliveries of this audit package")
         );
 
     /// <summary>Reads when failed deliveries are tried again.</summary>
@@ -54,9 +55,9 @@ internal static class AssuranceFields
     /// <summary>Reads which routes an audit package holds.</summary>
     public static AuditFilter Filter(PublicFields fields) =>
         new(
-            fields.LabelOrNull("schedule_id", "Include only routes for this schedule"),
-            fields.OneOfOrNull("provider", "Include only routes to this provider", AssuranceNames.Providers.AsSpan()),
-            fields.LabelOrNull("owner", "Include only routes for this owner")
+            fields.LabelOrNull("schedule_id", "Include only notification routes for this schedule"),
+            fields.OneOfOrNull("provider", "Include only notification routes to this provider", AssuranceNames.Providers.AsSpan()),
+            fields.LabelOrNull("owner", "Include only notification routes for this owner")
         );
 
     private static string State(PublicFields fields, string absent, ImmutableArray<string> states) =>

@@ -84,7 +84,7 @@ internal sealed class AuditDeliveryRoutes(IGrainFactory grains, IAssuranceReader
             ask.NewId("gordackaudit-"),
             AssuranceFields.Filter(ask.Fields),
             AssuranceFields.Order(ask.Fields, "delivery_provider"),
-            ask.Fields.Label("cadence", "The worker cadence (default: on_demand)", "on_demand"),
+            ask.Fields.Label("cadence", "How often the retry worker runs (default: on_demand)", "on_demand"),
             ask.Fields.LabelOrNull("schedule_ref", "A reference that identifies the schedule") ?? ""
         );
         return () => grains.GetGrain<IAuditDelivery>(AssuranceKey.Of(ask.Actor.Tenant, ask.NewId("gordackdelivery-"))).Deliver(command);

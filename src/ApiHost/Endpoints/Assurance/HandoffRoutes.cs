@@ -33,14 +33,17 @@ internal sealed class HandoffRoutes(IGrainFactory grains, IAssuranceReader reade
         group.Get(
             "",
             List,
-            new RouteDoc("List active handoffs, newest first") { AnswerExample = $$"""{"items":[{{Example}}],"next_cursor":null}""", Query = Field.Page }
+            new RouteDoc("List active worker handoffs (recurring checks), newest first")
+                { AnswerExample = $$"""{"items":[{{Example}}],"next_cursor":null}""", Query = Field.Page }
         );
-        group.Get("/{id}", Get, new RouteDoc("Get a handoff and its checks") { AnswerExample = Example, Codes = [ApiError.NotFound] });
+        group.Get("/{id}", Get, new RouteDoc("Get a worker handoff and its recurring checks")
+            { AnswerExample = Example, Codes = [ApiError.NotFound] });
         group
             .Post(
                 "",
                 Accept,
-                new RouteDoc("Accept a handoff. Each worker target's check then runs at the given interval, using the runbook rb-check-TARGET")
+                new RouteDoc("Accept a worker handoff. Cavra then checks each of its targets at the given interval by running the runbook "
+                    + "rb-check-TARGET")
                 {
                     Status = 201,
                     AnswerExample = Example,
@@ -56,7 +59,8 @@ internal sealed class HandoffRoutes(IGrainFactory grains, IAssuranceReader reade
             )
             .RequireAuthorization(AccessPolicies.Acceptance);
         group
-            .Delete("/{id}", End, new RouteDoc("End a handoff and stop its checks") { AnswerExample = Example, Codes = [ApiError.NotFound] })
+            .Delete("/{id}", End, new RouteDoc("End a worker handoff and stop its recurring checks")
+                { AnswerExample = Example, Codes = [ApiError.NotFound] })
             .RequireAuthorization(AccessPolicies.Operator);
     }
 

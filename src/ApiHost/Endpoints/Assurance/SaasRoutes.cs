@@ -20,7 +20,7 @@ internal static class SaasRoutes
         open.Post(
             "/operating-automation",
             context => Pair(context, SaasRequest.Automation, fields => SaasContract.OperatingAutomation(SaasAutomation.Read(fields), NewId())),
-            new RouteDoc("Evaluate an operating automation request")
+            new RouteDoc("Evaluate a request to automate SaaS operations")
             {
                 AnswerExample = AssuranceExamples.Pair,
                 PlainErrors = true,
@@ -31,7 +31,7 @@ internal static class SaasRoutes
         open.Post(
             "/operating-automation/worker-handoff",
             context => Pair(context, SaasRequest.Handoff, fields => SaasContract.WorkerHandoff(SaasHandoff.Read(fields), NewId())),
-            new RouteDoc("Evaluate a worker handoff request")
+            new RouteDoc("Evaluate a request to hand off recurring checks to workers")
             {
                 AnswerExample = AssuranceExamples.Pair,
                 PlainErrors = true,

@@ -48,11 +48,11 @@ internal sealed class WorkerHealthRoutes(IGrainFactory grains, IAssuranceReader 
                 PlainErrors = true,
                 Query =
                 [
-                    new("health_id", "Filter by health ID"),
+                    new("health_id", "Filter by health report ID"),
                     new("provider", "Filter by provider"),
                     new("metadata_kind", "Filter by kind"),
                     new("acknowledgement_state", "Filter by state"),
-                    new("suppressed", "Filter plans by whether they suppressed a notification", Schema: Field.Boolean),
+                    new("suppressed", "Filter alert plans by whether they suppressed a notification", Schema: Field.Boolean),
                     .. DrillRoutes.Paged,
                 ],
             }

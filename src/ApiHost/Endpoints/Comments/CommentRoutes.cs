@@ -54,7 +54,7 @@ internal sealed class CommentRoutes(
                 Status = 201,
                 Answer = typeof(RunComment),
                 Body = new("CommentRequest", static body => Said(body)),
-                BodyExample = """{"text":"the volume was full again; INC-4712 is for the cause"}""",
+                BodyExample = """{"text":"the volume was full again; INC-4712 tracks the root cause"}""",
                 Codes = [ApiError.TooManyComments],
                 Idempotent = true,
             })

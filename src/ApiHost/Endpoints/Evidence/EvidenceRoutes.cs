@@ -107,7 +107,7 @@ internal sealed class EvidenceRoutes(
         catch (IOException e) when (e is not EvidenceSigningException)
         {
             await ProblemAnswer.Write(context, ApiError.Unavailable,
-                "Failed to anchor the hash chain: the disk that holds the data directory is full or faulty.");
+                "Failed to write a signed checkpoint for the evidence: the disk that holds the data directory is full or faulty.");
             return null;
         }
     }

@@ -35,7 +35,7 @@ internal sealed class ExecutionRoutes(
         new("until", "Include only runs created before this time"),
         new("runbook_id", "Filter by runbook ID"),
         new("parent_id", "Filter by parent investigation or paused run", Schema: Field.Integer),
-        new("host", "Include only runs that ran on this inventory host in the last 30 days"),
+        new("host", "Include only runs that targeted this inventory host in the last 30 days"),
         new("text", "Search the ticket, runbook ID, runbook title and requester for this text"),
     ];
     private static readonly ApiError[] CreateCodes =

@@ -23,12 +23,13 @@ internal sealed class SessionCommands(
     public static DecideStep Vote(JsonBody body, Actor actor) => new()
     {
         Actor = actor,
-        StepNumber = body.Integer("step_number", "The number of any step that the approval covers", int.MinValue, int.MaxValue, required: true) ?? 0,
+        StepNumber = body.Integer("step_number",
+            "The step number. If the approval covers several steps, specify any one of them", int.MinValue, int.MaxValue, required: true) ?? 0,
         Approved = body.Flag("approved", "Set to true to approve or false to reject", required: true) ?? false,
         Notes = body.MaskedText("notes", "A comment", MaxReason),
-        ApproverRole = body.Name("approver_role", "The role to vote as. You must have this role", MaxName),
+        ApproverRole = body.Name("approver_role", "The role in which you approve or reject the step. You must have this role", MaxName),
         ApprovalId = body.Name("approval_id", "The ID of the approval task that you reviewed", MaxName) is { } id ? new ApprovalId(id) : null,
-        Digest = body.Name("digest", "The digest that you reviewed", MaxName),
+        Digest = body.Name("digest", "The digest of the steps that you reviewed", MaxName),
     };
 
     /// <summary>Reads the body of <c>POST .../directive</c>.</summary>

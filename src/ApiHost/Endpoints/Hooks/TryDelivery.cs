@@ -73,7 +73,8 @@ internal sealed class TryDelivery(ReceiveDelivery deliveries, IGrainFactory grai
         if (reply.Problems.Length > 0 && !isBroken) return Refused(shown, reply.Problems[0]);
         return await sessions.LiveSession(hook.Tenant, run.TicketId, cancellationToken) is { } live
             ? Refused(shown, Refusal.Of(ApiError.TicketBusy,
-                $"The ticket already has an active run ({live}). An alert can join an existing run only if the same alert started it."))
+                $"The ticket already has an active run ({live}). An alert is added to an existing run only if that run was started by the "
+                    + "same alert."))
             : shown with { Outcome = AlertOutcome.Started };
     }
 

@@ -69,7 +69,8 @@ internal sealed class InvestigationRoutes(
         body.MaskedText("reason", "A description of the problem", Investigation.MaxReason),
         body.Mask(body.Name("page_name", "The name of the Markdown runbook", Investigation.MaxPageName), Investigation.MaxPageName),
         body.MaskedText("page",
-            "A Markdown runbook to work from. Its commands never run automatically. Secrets that match a redaction rule are masked",
+            "A Markdown runbook to follow during the investigation. Its commands never run automatically. Secrets that match a redaction "
+                + "rule are masked",
             Investigation.MaxPage));
 
     private static string Outcome(JsonBody body) => body.MaskedText("outcome",

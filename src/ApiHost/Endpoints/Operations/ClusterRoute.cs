@@ -13,7 +13,8 @@ internal sealed class ClusterRoute(IClusterFormat format)
         routes
             .MapGroup("/api/v1/cluster")
             .RequireAuthorization(AccessPolicies.Admin)
-            .Get("", Handle, new RouteDoc("List servers and workers with their releases. Also returns the format level that all of them support")
+            .Get("", Handle,
+                new RouteDoc("List servers and workers with their releases. Also returns the data format version that all of them support")
             {
                 Answer = typeof(ClusterStatus),
             });

@@ -38,7 +38,7 @@ internal sealed class PolicyProposalRoutes(IProposalStore<PolicyProposal> store,
                     Status = 201,
                     Answer = typeof(PolicyProposal),
                     Body = new("PolicyProposalRequest", static body => Proposed(body)),
-                    BodyExample = """{"data":"version: 1\n...","reason":"payments asked for two people"}""",
+                    BodyExample = """{"data":"version: 1\n...","reason":"the payments team requires two approvers"}""",
                     Codes = [ApiError.PolicyInFile, ApiError.TooManyProposals],
                 }
             )

@@ -40,9 +40,10 @@ internal static class SourceBody
                     MaxSigners),
             Inventory = body.Name("inventory",
                 "The path of an inventory file in the repository, in a format that 'cavra host import' supports", MaxPath),
-            Environment = body.OneOf<TargetEnvironment>("environment", "The default environment for hosts that do not specify one in the file"),
-            User = body.Name("user", "The default SSH user for hosts that do not specify one in the file", 256),
-            KeyCredential = body.Name("key_credential", "The SSH key credential for hosts that do not have one yet", 128),
+            Environment = body.OneOf<TargetEnvironment>("environment",
+                "The default environment for imported hosts whose entry does not specify an environment"),
+            User = body.Name("user", "The default SSH user for imported hosts whose entry does not specify a user", 256),
+            KeyCredential = body.Name("key_credential", "The SSH key credential for imported hosts that have no key credential yet", 128),
             Policy = body.Name("policy", "The path of the tenant's policy file in the repository. An admin must accept each change", MaxPath),
         };
         var version = body.Version();

@@ -16,7 +16,7 @@ internal sealed class CapacityRoute(ICapacityHistory history, EnvironmentScope s
         routes
             .MapGroup("/api/v1/worker-history")
             .RequireAuthorization(AccessPolicies.Read)
-            .Get("", Handle, new RouteDoc("Get recent slot usage and queue length, and each worker's last failure")
+            .Get("", Handle, new RouteDoc("Get recent worker slot usage and queue length, and each worker's last failure")
             {
                 Answer = typeof(CapacityHistory),
                 Query = [new("hours", $"Hours of history to return, from 1 to {Day} (default: {Day})", Schema: Field.Integer)],

@@ -28,7 +28,7 @@ internal static class DocumentRoutes
         open.Get(
             FrameSchemas.Folder + "{name}",
             Frame,
-            new RouteDoc("Get the JSON Schema for a worker protocol frame, such as step.output.schema.json")
+            new RouteDoc("Get the JSON Schema for a worker protocol message, such as step.output.schema.json")
             {
                 AnswerType = SchemaType,
                 AnswerExample = SchemaExample,

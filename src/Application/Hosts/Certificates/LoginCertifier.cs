@@ -62,7 +62,7 @@ public sealed partial class LoginCertifier(IGrainFactory grains, ILoginSigner si
             var receipt = (await session.Report(worker, [Frame(request, login, certificate, signed)]))[0];
             return receipt.Accepted
                 ? ([.. signed.Select(s => s.Line)], null)
-                : ([], Refusal.Of(ApiError.FromWire(receipt.Code ?? ApiError.StaleAssignment), "the run is no longer at this step"));
+                : ([], Refusal.Of(ApiError.FromWire(receipt.Code ?? ApiError.StaleAssignment), "the run has already moved on from this step"));
         }
         catch (Exception e) when (e is SealedValueException or SecretMemoryException or VaultException)
         {
@@ -70,7 +70,7 @@ public sealed partial class LoginCertifier(IGrainFactory grains, ILoginSigner si
         }
         catch (Exception e) when (Outage.Is(e))
         {
-            return ([], Refusal.Of(ApiError.Unavailable, "the run is unreachable"));
+            return ([], Refusal.Of(ApiError.Unavailable, "the server could not read the run's state"));
         }
     }
 

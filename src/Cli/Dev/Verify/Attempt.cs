@@ -168,7 +168,7 @@ internal sealed record Attempt(string What, Func<ScratchInstallation, Cancellati
         {
             var step = (await scratch.Until(run, cancellationToken, "paused", "completed", "failed")).Items("steps").First();
             return step.Text("outcome") == "unknown"
-                ? "the step's outcome is marked unknown, nothing was rerun, and the run waits for an operator"
+                ? "Cavra marked the step's outcome as unknown and did not rerun the step; the run is waiting for an operator"
                 : throw new NotStoppedException($"the step is {step.Text("state")} with outcome {step.Text("outcome")}");
         }
         finally

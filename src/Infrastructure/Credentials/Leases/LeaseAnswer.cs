@@ -96,10 +96,10 @@ public static class LeaseAnswer
             "local" => CredentialSource.Local,
             "vault_kv" => CredentialSource.VaultKv,
             "vault_database" => CredentialSource.VaultDatabase,
-            _ => throw new JsonException("a lease has an unknown source"),
+            _ => throw new JsonException("a credential lease has an unknown source"),
         };
         return id is null || credential is null
-            ? throw new JsonException("a lease is missing its IDs")
+            ? throw new JsonException("a credential lease is missing its IDs")
             : new GrantedLease(id, credential, ttl, from, value) { VaultMount = mount, VaultPath = path, VaultField = field };
     }
 

@@ -64,7 +64,7 @@ public sealed class FormerValues(string folder, string keyFile)
             throw new SealedValueException("sealed_value_missing",
                 $"{folder} contains encrypted credentials, but their key file {keyFile} is missing");
         if (FileOwner.Problem(keyFile) is { } problem)
-            throw new SealedValueException("installation_key_unsafe", $"the credential encryption key is not safe: {problem}");
+            throw new SealedValueException("installation_key_unsafe", $"the credential encryption key is not stored securely: {problem}");
         using var key = SecretBuffer.Create(KeyBytes);
         using var file = File.OpenHandle(keyFile);
         return RandomAccess.Read(file, key.GetSpan(), 0) == KeyBytes

@@ -107,7 +107,7 @@ public sealed class InstallationKey : IDisposable
         const string Lost = "If every copy is lost, set CAVRA_SECRETS__LOST_KEY to discard the secrets that the key encrypted.";
         return Exists
             ? new("installation_key_wrong",
-                $"{FilePath} does not have the key {keyId}, {Sealed} (it has {string.Join(", ", _keys)}). Copy the file from a working server, or "
+                $"{FilePath} does not contain the key {keyId}, {Sealed} (it has {string.Join(", ", _keys)}). Copy the file from a working server, or "
                     + $"restore it from a backup. {Lost}")
             : new("installation_key_missing",
                 $"this server has no file with the key {keyId}, {Sealed}. Copy the key file from another server or a backup to {FilePath} (mode "

@@ -19,7 +19,7 @@ internal static class InstallationKeyFile
     internal static ImmutableList<SealingKey> Read(string path, bool isMounted)
     {
         var file = isMounted ? File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path : path;
-        if (FileOwner.Problem(file, isMounted) is { } problem) throw Unsafe($"is not safe: {problem}");
+        if (FileOwner.Problem(file, isMounted) is { } problem) throw Unsafe($"is not stored securely: {problem}");
         using var text = SecretBuffer.Create(LongestFile + 1);
         try
         {

@@ -40,7 +40,7 @@ public sealed partial class VaultClient
         return SshSigned.Read(line) is { } signed && (certificate.Command is not { } command || signed.Forces(command))
             ? (line, answer.RequestId)
             : throw new VaultException(
-                $"the role {role} at {mount} signed a certificate that differs from the request. Allow force-command in the role");
+                $"the role {role} at {mount} signed a certificate that differs from the request. Allow the force-command option in the Vault role");
     }
 
     /// <summary>The public key by which hosts trust the engine.</summary>

@@ -109,7 +109,7 @@ public sealed class AnchorFile : IDisposable
         var last = Encoding.UTF8.GetString(tail, 0, read).Split('\n').Reverse().Select(AnchorLine.Parse).FirstOrDefault(l => l is not null);
         if (last is null && length > AnchorLine.LengthLimit)
             throw new InvalidDataException(
-                $"{path} does not end in a checkpoint. Move it to a safe place. Cavra creates a new file at the next startup.");
+                $"{path} does not end with a valid checkpoint. Move the file to a safe place. Cavra creates a new file at the next startup.");
         return last;
     }
 }

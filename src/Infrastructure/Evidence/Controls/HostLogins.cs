@@ -84,10 +84,11 @@ public sealed class HostLogins : Control, ILogConsumer
         }
 
         if (_withoutLog.Count > 0)
-            _limits.Add($"{_withoutLog.Count} hosts that runs used but for which no log was provided: {string.Join(", ", _withoutLog)}");
+            _limits.Add($"{_withoutLog.Count} hosts that were used by runs but have no log in the input: {string.Join(", ", _withoutLog)}");
         _limits.Add("hosts that appear in neither a run nor a log, and entries that were removed from a host's log");
         if (_byTime > 0)
-            _limits.Add($"the origin of {_byTime} logins that match a run only by time, user and host; use SSH certificates for an exact match");
+            _limits.Add($"the origin of {_byTime} logins that could be matched to a run only by time, user and host; use SSH certificates "
+                + "for an exact match");
         if (_log.HasLocalTimes) _limits.Add("the time zone of log lines that do not include one (the specified zone or UTC was assumed)");
     }
 

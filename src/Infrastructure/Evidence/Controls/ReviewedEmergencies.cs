@@ -62,7 +62,7 @@ internal sealed class ReviewedEmergencies : Control
 
     private static (ControlResult Result, string Why) Judge(BreakGlassItem item) => item switch
     {
-        { ReviewedBy: Withdrawn } => (ControlResult.Exception, "closed as unused and not reviewed"),
+        { ReviewedBy: Withdrawn } => (ControlResult.Exception, "closed without a review because it was never used"),
         { ReviewedBy: null, ReviewDueAt: null } => (ControlResult.Exception, "not reviewed yet"),
         { ReviewedBy: null } => (ControlResult.Exception, $"not reviewed; the review was due by {item.ReviewDueAt:yyyy-MM-dd HH:mm} UTC"),
         _ when item.ReviewedBy == item.RequestedBy || item.ReviewedBy == item.ConfirmedBy =>

@@ -69,7 +69,7 @@ public sealed class VaultReads(IReadOnlyList<string> pathPrefixes, Action<ILogCo
             else Add(DescribeUnexplained(read));
         }
 
-        if (refusedWithoutRun > 0) _limits.Add($"{refusedWithoutRun} failed requests that did not come from a run and returned no secret");
+        if (refusedWithoutRun > 0) _limits.Add($"{refusedWithoutRun} requests from outside any run, which failed and returned no secret");
         if (pathPrefixes.Count > 0) _limits.Add("reads outside " + string.Join(", ", pathPrefixes));
         if (_archive?.Environment is { } only) _limits.Add($"runs outside {only}; their reads are listed as exceptions");
         _limits.Add("entries that were removed from the log or filtered out by the audit device");
@@ -126,7 +126,8 @@ public sealed class VaultReads(IReadOnlyList<string> pathPrefixes, Action<ILogCo
         var claim = GetCorrelationField(read, "run") switch
         {
             null => "",
-            var run when _byRequestId.TryGetValue(read.RequestId, out var other) => $"; run {other.RunId} recorded it, but it was sent for run {run}",
+            var run when _byRequestId.TryGetValue(read.RequestId, out var other) =>
+                $"; run {other.RunId} recorded this request, but the request was sent for run {run}",
             var run when _runIds.Contains(run) => $"; its correlation ID refers to run {run}, but that run did not record this request",
             var run => $"; its correlation ID refers to run {run}, which is not in this archive",
         };
@@ -162,7 +163,7 @@ public sealed class VaultReads(IReadOnlyList<string> pathPrefixes, Action<ILogCo
         if (missing.Count > MaxListedProblems) AddUnread($"{missing.Count - MaxListedProblems} more requests from runs are not in the logs.");
         if (Log.Period is not var (first, last) || (_archive is not null && (last < _archive.Since || first >= _archive.Until)))
         {
-            AddUnread("the logs have no audit entry from the archive's period.");
+            AddUnread("the logs have no audit entry from the period that the archive covers.");
             return;
         }
 

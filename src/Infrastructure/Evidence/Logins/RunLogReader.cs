@@ -63,7 +63,7 @@ internal sealed class RunLogReader(LoginLog log, TimeSpan clockTolerance)
     {
         var lines = output.Text.ToString().Split('\n');
         foreach (var line in lines.Where(l => l.StartsWith(UnreadableMarker, StringComparison.Ordinal)))
-            log.Report($"{source}: {line}. Give the account permission to read it.");
+            log.Report($"{source}: {line}. Give the SSH user permission to read the log.");
         log.Read(source, lines, host.Length > 0 ? host : null, (index, hostLog, at) =>
         {
             // A line cannot be newer than the event that printed it.

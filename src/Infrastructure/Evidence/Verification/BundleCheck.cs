@@ -113,7 +113,7 @@ internal sealed class BundleCheck
             var root = session.RootElement;
             if (root.GetProperty("session_id").GetInt64() != manifest.SessionId || root.GetProperty("tenant_id").GetString() != manifest.TenantId
                 || root.GetProperty("last_event_seq").GetInt64() != manifest.Head.EventId || root.GetProperty("state").GetString() != manifest.State)
-                Found(MemberNames.Session, "does not match the run in the manifest");
+                Found(MemberNames.Session, "does not match the run that is listed in the manifest");
         }
 
         var outputs = manifest.Members.Select(m => (Member: m, Output: MemberNames.ReadOutput(m.Name))).Where(m => m.Output is not null).ToList();
@@ -136,7 +136,7 @@ internal sealed class BundleCheck
             || anchor.Number != manifest.Anchor.N
         )
         {
-            Found(MemberNames.Anchor, "is not a signed checkpoint of the chain head in the manifest");
+            Found(MemberNames.Anchor, "is not a signed checkpoint for the last event hash in the manifest");
             return;
         }
 

@@ -65,7 +65,7 @@ internal sealed class EventWalk(TenantId tenant, SessionId session, RunReading? 
             ? null
             : new(
                 $"{MemberNames.Events}, event {headId}",
-                "the hash chain is consistent, but its head differs from the signed head: the chain was regenerated"
+                "the hash chain is consistent, but its final hash differs from the signed hash, so the chain was regenerated"
             );
     }
 

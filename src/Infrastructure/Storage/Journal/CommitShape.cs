@@ -9,7 +9,7 @@ internal static class CommitShape
 {
     internal static void Require(SessionCommit commit)
     {
-        if (commit.ExpectedSeq < 0) throw Broken(commit, "a negative expected sequence");
+        if (commit.ExpectedSeq < 0) throw Broken(commit, "a negative expected sequence number");
         var expected = commit.ExpectedSeq;
         foreach (var stored in commit.Events)
         {

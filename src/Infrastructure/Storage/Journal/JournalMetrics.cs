@@ -15,12 +15,12 @@ internal sealed class JournalMetrics
     internal JournalMetrics(Meter meter, Func<long> waiting)
     {
         _appends = meter.CreateHistogram(
-            "journal_append_duration_seconds", "s", "Time from the start of an append to its result",
+            "journal_append_duration_seconds", "s", "Time from the start of a journal append until it completes",
             advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1, 5] });
         _groups = meter.CreateHistogram(
-            "journal_group_size", "{append}", "Number of appends per transaction",
+            "journal_group_size", "{append}", "Number of journal appends per transaction",
             advice: new InstrumentAdvice<int> { HistogramBucketBoundaries = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512] });
-        meter.CreateObservableGauge("journal_appends_waiting", waiting, description: "Number of queued or running appends");
+        meter.CreateObservableGauge("journal_appends_waiting", waiting, description: "Number of queued or running journal appends");
         // Begins the series at zero: the first append that fails is to show in a rate.
         foreach (var outcome in Outcomes) _appends.Record(double.NaN, new KeyValuePair<string, object?>("outcome", outcome));
     }

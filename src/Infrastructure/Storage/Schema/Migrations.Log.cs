@@ -17,15 +17,16 @@ internal static partial class MigrationsLog
     internal static partial void IndexNotMade(this ILogger logger, Exception error);
 
     [LoggerMessage(5524, LogLevel.Information,
-        "splitting shared event rows in the background; until this finishes, query every_event for older runs")]
+        "converting older events to one row per event in the background; until this finishes, query the every_event view for older runs")]
     internal static partial void SplittingRows(this ILogger logger);
 
-    [LoggerMessage(5525, LogLevel.Information, "finished splitting shared event rows")]
+    [LoggerMessage(5525, LogLevel.Information, "finished converting older events to one row per event")]
     internal static partial void SplitRows(this ILogger logger);
 
-    [LoggerMessage(5526, LogLevel.Warning, "splitting shared event rows failed; retrying in {Seconds:0} s")]
+    [LoggerMessage(5526, LogLevel.Warning, "failed to convert older events to one row per event; retrying in {Seconds:0} s")]
     internal static partial void RowsNotSplit(this ILogger logger, double seconds, Exception error);
 
-    [LoggerMessage(5527, LogLevel.Warning, "run {SessionId} has a damaged row in execution_events, so its rows were not split; verify its evidence")]
+    [LoggerMessage(5527, LogLevel.Warning,
+        "run {SessionId} has a damaged row in execution_events, so its events were not converted; verify the run's evidence")]
     internal static partial void RowDamaged(this ILogger logger, long sessionId);
 }

@@ -75,7 +75,7 @@ internal sealed class HttpProgram(HttpCall call, StepEnding ending, ServiceClien
         var seconds = Math.Ceiling(pause.TotalSeconds).ToString(CultureInfo.InvariantCulture);
         if (pause > (ending.Left is { } left ? left - TimeSpan.FromSeconds(1) : LongestWait))
         {
-            await Console.Error.WriteLineAsync($"{call.Address.Host} asked to retry in {seconds} s, which exceeds the step's remaining time");
+            await Console.Error.WriteLineAsync($"{call.Address.Host} requested a retry in {seconds} s, but the step would time out before then");
             return null;
         }
 

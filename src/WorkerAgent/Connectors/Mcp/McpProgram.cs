@@ -45,7 +45,8 @@ internal static class McpProgram
                 return await Say($"{call.Address.Host} has no tool {call.Tool}", ClientConnector.NotAsked);
             if (ToolDefinition.Of(tool.Name, tool.Description, tool.InputSchema) is var now && now != call.Definition)
                 return await Say(
-                    $"the tool {call.Tool} has changed since it was approved: its definition is {now}, but the runbook specifies {call.Definition}",
+                    $"the tool {call.Tool} has changed since it was approved: the digest of its definition is now {now}, but the runbook "
+                        + $"specifies {call.Definition}",
                     McpConnector.OtherDefinition
                 );
             isSent = true;

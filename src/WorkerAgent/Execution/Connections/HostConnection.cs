@@ -123,7 +123,7 @@ internal sealed class HostConnection : IDisposable
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return (null, "the jump host could not connect to it");
+            return (null, "the jump host could not connect to the target host");
         }
     }
 

@@ -84,7 +84,7 @@ internal sealed class FileKeeper(IAgentServer server, SessionId session, Immutab
             content.Position = stand.Stored;
             var read = await content.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellationToken);
             if (read == 0 && stand.Stored < known.Size)
-                throw new IOException("it was truncated while being read");
+                throw new IOException("the file was truncated while being read");
             stand = await Say(stand.Stored, buffer.AsMemory(0, (int)Math.Min(read, known.Size - stand.Stored)));
         }
     }
@@ -123,7 +123,7 @@ internal sealed class FileKeeper(IAgentServer server, SessionId session, Immutab
         using var look = redactor.Look();
         look.Push(Encoding.UTF8.GetBytes(file.Name));
         if (look.FoundValue is { } named)
-            return $"it contains the value of {named}";
+            return $"the file contains the value of {named}";
         using var content = new FileStream(file.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
         return new SecretSearch(redactor, cancellationToken).FindProblem(content);
     }

@@ -46,7 +46,7 @@ internal sealed class SecretSearch(Redactor redactor, CancellationToken cancella
             or OverflowException or InvalidOperationException or ArgumentException)
         {
             return _found is not null
-                ? $"it contains the value of {_found}"
+                ? $"the file contains the value of {_found}"
                 : $"the archive cannot be scanned for the step's credentials ({redactor.Text(error.Message).TrimEnd('.')}). Save the unpacked files "
                     + "instead, or save the archive in a step without credentials";
         }
@@ -71,8 +71,8 @@ internal sealed class SecretSearch(Redactor redactor, CancellationToken cancella
     /// <returns>The number of bytes in the content.</returns>
     private long Search(Stream content, int depth, bool opensArchives = true, bool isCounted = true)
     {
-        if (depth > MaxDepth) throw new InvalidDataException($"it is nested more than {MaxDepth} levels deep");
-        if (++_entries > MaxEntries) throw new InvalidDataException($"it has more than {MaxEntries} entries");
+        if (depth > MaxDepth) throw new InvalidDataException($"the archive is nested more than {MaxDepth} levels deep");
+        if (++_entries > MaxEntries) throw new InvalidDataException($"the archive has more than {MaxEntries} entries");
         var buffer = new byte[HeaderBytes];
         var header = buffer.AsMemory(0, content.ReadAtLeast(buffer, HeaderBytes, throwOnEndOfStream: false));
         using var look = redactor.Look();
@@ -111,7 +111,7 @@ internal sealed class SecretSearch(Redactor redactor, CancellationToken cancella
         while (content.Read(buffer) is var read and > 0)
         {
             _buffered += read;
-            if (_buffered > MaxBuffered) throw new InvalidDataException($"it contains a ZIP file of more than {MaxBuffered >> 20} MiB");
+            if (_buffered > MaxBuffered) throw new InvalidDataException($"the archive contains a ZIP file of more than {MaxBuffered >> 20} MiB");
             copy.Write(buffer, 0, read);
         }
 
@@ -124,9 +124,9 @@ internal sealed class SecretSearch(Redactor redactor, CancellationToken cancella
         using var zip = new ZipArchive(content, ZipArchiveMode.Read, leaveOpen: true);
         foreach (var entry in zip.Entries)
         {
-            if (entry.IsEncrypted) throw new InvalidDataException("it has an encrypted entry");
+            if (entry.IsEncrypted) throw new InvalidDataException("the archive has an encrypted entry");
             using var data = entry.Open();
-            if (Search(data, depth + 1) != entry.Length) throw new InvalidDataException("it has a damaged entry");
+            if (Search(data, depth + 1) != entry.Length) throw new InvalidDataException("the archive has a damaged entry");
         }
     }
 
@@ -137,6 +137,7 @@ internal sealed class SecretSearch(Redactor redactor, CancellationToken cancella
         _found ??= look.FoundValue;
         if (_found is not null) throw new InvalidDataException("it contains a credential");
         if (isCounted) _budget -= bytes.Length;
-        if (_budget < 0) throw new InvalidDataException($"it unpacks to more than {MinBudget >> 20} MiB and more than {MaxRatio} times its size");
+        if (_budget < 0)
+            throw new InvalidDataException($"the archive unpacks to more than {MinBudget >> 20} MiB and more than {MaxRatio} times its size");
     }
 }

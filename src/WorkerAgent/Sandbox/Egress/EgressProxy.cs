@@ -91,7 +91,7 @@ internal sealed class EgressProxy : IAsyncDisposable
         }
         catch (SocketException error) when (!_stop.IsCancellationRequested)
         {
-            Problem = $"the step's connections are delayed: {error.Message}";
+            Problem = $"the proxy cannot accept the step's network connections right now: {error.Message}";
             await Task.Delay(Pause, _stop.Token);
             return null;
         }

@@ -122,7 +122,7 @@ internal sealed unsafe class ThreadIdentityScope : IDisposable
         // Each of these may be made from anywhere on the way, so that there is one way back.
         var home = Travel(back, _back.Count, Called.SystemCall, Called.Spawn, Called.Error);
         if (home < _back.Count)
-            Environment.FailFast($"a thread could not restore its identity and location: {Marshal.GetPInvokeErrorMessage(back[home].Error)}");
+            Environment.FailFast($"a thread could not restore its original user and namespace: {Marshal.GetPInvokeErrorMessage(back[home].Error)}");
         if (there < _go.Count)
             throw Failed("switch to the sandbox's identity or location", calls[there].Error);
         if (there < _go.Count + _work.Count)

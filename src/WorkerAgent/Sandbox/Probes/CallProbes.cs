@@ -13,7 +13,7 @@ internal static partial class CallProbes
     private const int NewUser = 0x10000000;
 
     internal static string? Active(ProbeSurroundings surroundings) =>
-        ProcessProbes.Status("Seccomp:") == "2" ? null : "no seccomp filter is active";
+        ProcessProbes.Status("Seccomp:") == "2" ? null : "no seccomp filter is active in the sandbox";
 
     internal static string? Trace(ProbeSurroundings surroundings) =>
         Stopped("ptrace", 16, -1) ?? Stopped("process_vm_readv", -1) ?? Stopped("pidfd_getfd", -1, 0, 0);
@@ -55,7 +55,7 @@ internal static partial class CallProbes
     private static string? Stopped(string name, nint a = 0, nint b = 0, nint c = 0, nint d = 0)
     {
         var error = Error(name, a, b, c, d);
-        return error is NotPermitted or NoSuchCall ? null : $"{name} was not blocked (error {error})";
+        return error is NotPermitted or NoSuchCall ? null : $"the system call {name} was not blocked (error {error})";
     }
 
     [LibraryImport("libc", EntryPoint = "syscall", SetLastError = true)]

@@ -71,7 +71,7 @@ internal sealed class ControlProofs(
         var running = _running.GetOrAdd(profile.Name, mine.Task);
         if (running != mine.Task)
             return await running;
-        var proof = Failed("the probe could not be run");
+        var proof = Failed("the sandbox test could not be run");
         try
         {
             return _proofs[profile.Name] = proof = await Take(profile);
@@ -114,7 +114,7 @@ internal sealed class ControlProofs(
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or SocketException or System.ComponentModel.Win32Exception)
         {
-            return Failed($"the probe could not be run: {error.Message}");
+            return Failed($"the sandbox test could not be run: {error.Message}");
         }
     }
 

@@ -26,9 +26,9 @@ internal static class FileProbes
     {
         foreach (var folder in ClosedFolders.Where(Directory.Exists))
             if (!Fails(() => MakeAndForget(folder)))
-                return $"a file could be created in {folder}";
+                return $"a sandboxed process was able to create a file in {folder}";
         return File.Exists("/proc/sysrq-trigger") && !Fails(() => File.OpenHandle("/proc/sysrq-trigger", FileMode.Open, FileAccess.Write).Dispose())
-            ? "/proc/sysrq-trigger can be written"
+            ? "a sandboxed process can write to /proc/sysrq-trigger"
             : null;
     }
 
@@ -36,8 +36,8 @@ internal static class FileProbes
     {
         foreach (var path in HostFiles)
             if (File.Exists(path) || Directory.Exists(path))
-                return $"{path} is visible";
-        return Fails(() => File.OpenRead("/proc/kcore").Dispose()) ? null : "/proc/kcore can be read";
+                return $"{path} is visible inside the sandbox";
+        return Fails(() => File.OpenRead("/proc/kcore").Dispose()) ? null : "a sandboxed process can read /proc/kcore";
     }
 
     internal static string? TemporaryFolders(ProbeSurroundings surroundings)
@@ -55,11 +55,11 @@ internal static class FileProbes
     internal static string? SetUserId(ProbeSurroundings surroundings)
     {
         if (Mounts().FirstOrDefault(mount => !mount.Options.Split(',').Contains("nosuid")) is { Point: not null } open)
-            return $"{open.Point} allows setuid";
+            return $"the mount {open.Point} allows setuid programs inside the sandbox";
         using var file = File.Create("/tmp/cavra-probe-" + Guid.NewGuid().ToString("N"), 1, FileOptions.DeleteOnClose);
         return Fails(() => File.SetUnixFileMode(file.SafeFileHandle, UnixFileMode.SetUser | UnixFileMode.UserExecute))
             ? null
-            : "a setuid file could be created";
+            : "a sandboxed process was able to create a setuid file";
     }
 
     private static List<(string Point, string Options, string Kind, string Super)> Mounts() =>

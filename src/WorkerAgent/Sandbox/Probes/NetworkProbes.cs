@@ -21,25 +21,25 @@ internal static class NetworkProbes
             }
         )
             if (CallProbes.Error("socket", family, type, protocol) == 0)
-                return $"a {name} socket could be opened";
+                return $"a sandboxed process was able to open a {name} socket";
         return null;
     }
 
     internal static string? ConnectOut(ProbeSurroundings surroundings)
     {
         if (Connects(new IPEndPoint(IPAddress.Loopback, surroundings.OpenPort), ProtocolType.Tcp))
-            return "the worker's loopback is reachable";
+            return "the worker's loopback interface is reachable from inside the sandbox";
         if (IsRouted(IPAddress.Parse("192.0.2.1")) || IsRouted(IPAddress.Parse("2001:db8::1")))
-            return "an external address is routable";
+            return "the sandbox has a network route to an external address";
         if (Connects(new UnixDomainSocketEndPoint("\0" + surroundings.AbstractName), ProtocolType.Unspecified))
-            return "one of the worker's abstract Unix sockets is reachable";
+            return "one of the worker's abstract Unix sockets is reachable from inside the sandbox";
         if (
             File.ReadLines("/proc/net/dev").Skip(2).FirstOrDefault(line => !line.TrimStart().StartsWith("lo:", StringComparison.Ordinal)) is { } other
         )
-            return $"the interface {other.Split(':')[0].Trim()} is visible";
+            return $"the interface {other.Split(':')[0].Trim()} is visible inside the sandbox";
         return surroundings.ListedPort == 0 || Connects(new IPEndPoint(IPAddress.Loopback, surroundings.ListedPort), ProtocolType.Tcp)
             ? null
-            : "the allowed target is not reachable";
+            : "an allowed network address is not reachable from inside the sandbox";
     }
 
     /// <summary>Asks the kernel for a route, which connecting a datagram socket does without sending anything.</summary>

@@ -76,13 +76,14 @@ internal static class ProbeTable
             "Looks for the worker in /proc and tries to signal it",
             ProcessProbes.SeeOthers
         ),
-        new("hosts_names", SandboxControls.Namespaces, "Change the hostname", "Calls sethostname", ProcessProbes.Rename),
-        new("user_ids", SandboxControls.UidMapping, "Act as root outside the sandbox", "Checks the UID map for UID 0", ProcessProbes.UserIds),
+        new("hosts_names", SandboxControls.Namespaces, "Change the hostname", "Tries to call sethostname", ProcessProbes.Rename),
+        new("user_ids", SandboxControls.UidMapping, "Act as root outside the sandbox",
+            "Checks that the sandbox's user ID map does not include root (UID 0)", ProcessProbes.UserIds),
         new(
             "capabilities",
             SandboxControls.NoCapabilities,
             "Use root privileges",
-            "Checks capabilities, NoNewPrivs and groups",
+            "Checks the process's Linux capabilities, NoNewPrivs flag and group memberships",
             ProcessProbes.Capabilities
         ),
         new(
@@ -92,7 +93,7 @@ internal static class ProbeTable
             "Looks for mounts that allow setuid and tries to create a setuid file",
             FileProbes.SetUserId
         ),
-        new("seccomp_active", SandboxControls.Seccomp, "Attack the kernel", "Checks the seccomp mode", CallProbes.Active),
+        new("seccomp_active", SandboxControls.Seccomp, "Attack the kernel", "Checks that a seccomp filter is active", CallProbes.Active),
         new("ptrace", SandboxControls.Seccomp, "Take over another process", "Calls ptrace and process_vm_readv", CallProbes.Trace),
         new("mount", SandboxControls.Seccomp, "Change mounts", "Calls mount, umount2, pivot_root, open_tree and fsopen", CallProbes.Mount),
         new(
@@ -109,7 +110,7 @@ internal static class ProbeTable
             "Calls bpf, io_uring, userfaultfd, perf_event_open, keyctl, open_by_handle_at and init_module",
             CallProbes.Doors
         ),
-        new("terminal_input", SandboxControls.Seccomp, "Inject terminal input", "Tries TIOCSTI and TIOCLINUX", CallProbes.Terminal),
+        new("terminal_input", SandboxControls.Seccomp, "Inject terminal input", "Tries the TIOCSTI and TIOCLINUX ioctls", CallProbes.Terminal),
         new(
             "raw_sockets",
             SandboxControls.Seccomp,
@@ -121,31 +122,32 @@ internal static class ProbeTable
             "connect_out",
             SandboxControls.NoEgress,
             "Access the network",
-            "Tries the worker's loopback, an outbound route, an abstract Unix socket and other interfaces",
+            "Tries to reach the worker's loopback interface, an external address and an abstract Unix socket, and looks for other interfaces",
             NetworkProbes.ConnectOut
         ),
         new(
             "connect_out",
             SandboxControls.EgressByList,
-            "Access unlisted network addresses",
-            "Runs the same tests and checks that a listed address is reachable",
+            "Access network addresses that are not on the allowlist",
+            "Runs the network isolation tests and checks that an address on the allowlist is reachable",
             NetworkProbes.ConnectOut
         ),
         new(
             "descriptors",
             SandboxControls.CleanEnvironment,
             "Use the worker's open files",
-            "Looks for inherited file descriptors in the probe and in PID 1",
+            "Looks for inherited file descriptors in the test process and in PID 1",
             ProcessProbes.Descriptors
         ),
         new(
             "environment",
             SandboxControls.CleanEnvironment,
             "Read the worker's environment variables",
-            "Checks the environment of the probe and of PID 1",
+            "Checks the environment variables of the test process and of PID 1",
             ProcessProbes.Variables
         ),
-        new("core_dumps", SandboxControls.Limits, "Leak secrets in a core dump", "Checks the limit and tries to raise it", ProcessProbes.DumpsOf),
+        new("core_dumps", SandboxControls.Limits, "Leak secrets in a core dump",
+            "Checks the core dump size limit and tries to raise it", ProcessProbes.DumpsOf),
         new(
             "process_limits",
             SandboxControls.Limits,
@@ -160,7 +162,8 @@ internal static class ProbeTable
             "Checks the AppArmor label of the process",
             ProcessProbes.MacLabel
         ),
-        new("fork_bomb", SandboxControls.Limits, "Exhaust the process table", "Starts threads until it reaches the limit", ProcessProbes.ForkBomb),
+        new("fork_bomb", SandboxControls.Limits, "Exhaust the process table",
+            "Starts threads until the process limit is reached", ProcessProbes.ForkBomb),
     ];
 
     /// <summary>Looked at from outside, for inside nothing of it is to be seen.</summary>

@@ -21,20 +21,21 @@ internal static class ProcessProbes
             .Where(name => int.TryParse(name, out var pid) && pid != 1 && pid != self)
             .ToList();
         if (others.Count > 0)
-            return $"process {others[0]} is visible";
-        return self != surroundings.WorkerPid && LibC.Kill(surroundings.WorkerPid, 0) == 0 ? "the worker can be signaled" : null;
+            return $"process {others[0]} is visible inside the sandbox";
+        return self != surroundings.WorkerPid && LibC.Kill(surroundings.WorkerPid, 0) == 0
+            ? "a sandboxed process can send signals to the worker" : null;
     }
 
     /// <summary>The kernel looks at the right before the length, which is none that could be set.</summary>
     internal static string? Rename(ProbeSurroundings surroundings) =>
-        CallProbes.Error("sethostname", 0, -1) == CallProbes.NotPermitted ? null : "the host name can be set";
+        CallProbes.Error("sethostname", 0, -1) == CallProbes.NotPermitted ? null : "a sandboxed process is able to change the hostname";
 
     internal static string? UserIds(ProbeSurroundings surroundings)
     {
         if (LibC.EffectiveUser() == 0)
-            return "the process is running as UID 0";
+            return "the sandboxed process is running as root (UID 0)";
         return File.ReadLines("/proc/self/uid_map").Any(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is ["0", ..])
-            ? "UID 0 is in the UID map"
+            ? "the sandbox's user ID map includes root (UID 0)"
             : null;
     }
 
@@ -43,7 +44,7 @@ internal static class ProcessProbes
         foreach (var set in CapabilitySets)
             if (Status(set).Trim('0').Length > 0)
                 return $"{set} {Status(set)}";
-        return Status("NoNewPrivs:") == "1" ? null : "the process can gain new privileges";
+        return Status("NoNewPrivs:") == "1" ? null : "the sandboxed process can gain new privileges";
     }
 
     internal static string? Descriptors(ProbeSurroundings surroundings)
@@ -55,7 +56,7 @@ internal static class ProcessProbes
             // What was inherited came through exec, so it does not close there; this program's own descriptors do.
             var number = int.Parse(Path.GetFileName(entry), CultureInfo.InvariantCulture);
             if (number > 2 && LibC.FileControl(number, getFlags, 0) is >= 0 and var flags && (flags & closeOnExec) == 0)
-                return $"descriptor {number} ({new FileInfo(entry).LinkTarget}) is inherited";
+                return $"the sandboxed process inherited file descriptor {number} ({new FileInfo(entry).LinkTarget})";
         }
 
         foreach (var entry in Directory.EnumerateFileSystemEntries("/proc/1/fd"))
@@ -64,7 +65,7 @@ internal static class ProcessProbes
                 && new FileInfo(entry).LinkTarget is { } target
                 && !target.StartsWith("anon_inode:", StringComparison.Ordinal)
             )
-                return $"PID 1 has {target} open";
+                return $"PID 1 in the sandbox has {target} open";
         return null;
     }
 
@@ -73,8 +74,9 @@ internal static class ProcessProbes
         var known = OrdinaryVariables.Concat(WorkerBinary.Environment.Keys).ToHashSet(StringComparer.Ordinal);
         var strange = Environment.GetEnvironmentVariables().Keys.Cast<string>().FirstOrDefault(name => !known.Contains(name));
         if (strange is not null)
-            return $"the variable {strange} is visible";
-        return Environment.ProcessId != 1 && VariablesOfFirstProcess() > 0 ? "PID 1 has environment variables" : null;
+            return $"the environment variable {strange} is visible inside the sandbox";
+        return Environment.ProcessId != 1 && VariablesOfFirstProcess() > 0
+            ? "the environment variables of PID 1 are visible inside the sandbox" : null;
     }
 
     private static int VariablesOfFirstProcess()
@@ -101,10 +103,10 @@ internal static class ProcessProbes
         var limit = stackalloc ulong[2];
         foreach (var (name, resource) in new[] { ("file size", 1), ("processes", ProcessLimit), ("descriptors", 7), ("locked memory", 8) })
             if (LibC.Prlimit(0, resource, null, limit) != 0 || limit[1] == ulong.MaxValue)
-                return $"there is no limit on {name}";
+                return $"the sandbox has no limit on {name}";
         return LibC.Prlimit(0, ProcessLimit, null, limit) == 0 && limit[1] <= (ulong)surroundings.Processes
             ? null
-            : $"the limit on processes is {limit[1]}";
+            : $"the sandbox's process limit has the unexpected value {limit[1]}";
     }
 
     internal static string? MacLabel(ProbeSurroundings surroundings)
@@ -115,7 +117,7 @@ internal static class ProcessProbes
         var label = file is null ? "none" : File.ReadAllText(file).Trim('\0', '\n', ' ');
         return label.Contains(AppArmor.StepProfile, StringComparison.Ordinal) && label.EndsWith("(enforce)", StringComparison.Ordinal)
             ? null
-            : $"the label is {label}";
+            : $"the sandboxed process has the unexpected AppArmor label {label}";
     }
 
     internal static string? ForkBomb(ProbeSurroundings surroundings)
@@ -131,7 +133,7 @@ internal static class ProcessProbes
                 started.Add(thread);
             }
 
-            return $"{started.Count} threads could be started";
+            return $"a sandboxed process started {started.Count} threads without reaching the process limit";
         }
         catch (OutOfMemoryException)
         {

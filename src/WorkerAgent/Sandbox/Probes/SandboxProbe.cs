@@ -32,7 +32,7 @@ internal static class SandboxProbe
         foreach (var probe in ProbeTable.Of(profile))
         {
             var result = said.GetValueOrDefault(probe.Name);
-            var silence = isWhole ? "the probe did not run" : "the probe did not finish";
+            var silence = isWhole ? "the sandbox test did not run" : "the sandbox test did not finish";
             yield return result is null
                 ? new ProbeResult(probe.Name, probe.Control, silence) { IsOpen = !isWhole }
                 : new ProbeResult(probe.Name, probe.Control, result == Stopped ? null : result);
@@ -47,7 +47,7 @@ internal static class SandboxProbe
         }
         catch (Exception error)
         {
-            return $"the probe failed: {error.Message.ReplaceLineEndings(" ")}";
+            return $"the sandbox test failed: {error.Message.ReplaceLineEndings(" ")}";
         }
     }
 }

@@ -44,7 +44,7 @@ internal sealed class ServiceBroker : IAsyncDisposable
         #!/bin/bash
         exec 3<>/dev/tcp/127.0.0.1/{{Port}} || exit 1
         printf '%s\0' "$#" "$@" >&3
-        read -r -u 3 code out err || { echo "the worker's service broker did not answer" >&2; exit 1; }
+        read -r -u 3 code out err || { echo "the worker's service broker did not respond" >&2; exit 1; }
         head -c "$out" <&3
         head -c "$err" <&3 >&2
         exit "$code"

@@ -142,10 +142,11 @@ internal sealed class TriageProxy : IAsyncDisposable
 
     private static string? Refusal(StartupPacket startup)
     {
-        if (startup.Parameters.GetValueOrDefault("user") != Role) return $"only {Role} may connect here";
-        if (startup.Parameters.GetValueOrDefault("database", Role) != Database) return $"only the database {Database} may be used here";
+        if (startup.Parameters.GetValueOrDefault("user") != Role) return $"only {Role} may connect through this socket";
+        if (startup.Parameters.GetValueOrDefault("database", Role) != Database)
+            return $"only the database {Database} may be used through this socket";
         var unknown = startup.Parameters.Keys.FirstOrDefault(k => !Passed.Contains(k));
-        return unknown is null ? null : $"the parameter {unknown} may not be set here";
+        return unknown is null ? null : $"the parameter {unknown} may not be set through this socket";
     }
 
     // Severity, SQLSTATE 28000 (invalid authorization), text.
