@@ -58,7 +58,7 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
             if (doc.Body is null && doc.Query.IsEmpty) continue;
             details.Append($"\n### `{request}`\n\nExample response: `{doc.AnswerExample}`\n\n");
             details.Append(doc.Body is null ? "Query parameters:\n\n" : "Request fields:\n\n");
-            if (doc.Body?.Name == "StepResult") details.Append("The same fields as the `session.result` frame.\n");
+            if (doc.Body?.Name == "StepResult") details.Append("This request has the same fields as the `session.result` frame.\n");
             else details.Append(Table(doc.Body?.Schema is { } schema
                 ? Rows(schema(), "", _ => true, null)
                 : doc.Query.Select(f => (Name(f.Name, f.Required), SchemaWords.Of(JsonNode.Parse(f.Schema)!), f.Description))));
@@ -85,7 +85,10 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
         var table = rows.Except(plain).Select(r => $"{r.Name} | {(r.Words.Success ? $"{r.Words.Value}. " : "")}{r.Meaning}").ToList();
         var text = table.Count == 0 ? "" : $"| Field | Description |\n|---|---|\n{string.Concat(table.Select(r => $"| {r} |\n"))}";
         return text
-            + (plain.Count == 0 ? "" : $"{(table.Count == 0 ? "" : "\nOther fields: ")}{string.Join(", ", plain.Select(r => r.Name))}.\n");
+            + (plain.Count == 0
+                ? ""
+                : $"{(table.Count == 0 ? "This message contains the fields " : "\nOther fields: ")}"
+                    + $"{string.Join(", ", plain.Select(r => r.Name))}.\n");
     }
 
     private static string Lines(string head, IEnumerable<string> rows) =>

@@ -16,7 +16,8 @@ public sealed partial class OptionsPageTests
         var page = new StringBuilder("""
             # Options
 
-            Generated from the code (`CAVRA_WRITE_DOCS=1 ./cavra test OptionsPage`).
+            This page lists the configuration options for servers, workers and connectors. It is generated from the code. To update it, run
+            `CAVRA_WRITE_DOCS=1 ./cavra test OptionsPage`.
 
             Set each option as an environment variable or in the JSON file that you pass with `--config FILE`. For example,
             `CAVRA_APPROVALS__SLA__PROD=10m` is equivalent to `{"Approvals": {"Sla": {"Prod": "10m"}}}`. Environment variables take precedence.
@@ -36,20 +37,21 @@ public sealed partial class OptionsPageTests
             Set these sections in the configuration file:
 
             - `FeatureFlags`: the initial value of each feature flag, by name.
-            - `Directory:Subjects`: the users that approval quorums draw on, as a list of `{name, tenant, roles, active}`.
-            - `Connectors`: see [notifications](../guides/notifications.md).
+            - `Directory:Subjects`: the users who can be selected as approvers, as a list of `{name, tenant, roles, active}`.
+            - `Connectors`: the external systems that Cavra connects to. See [notifications](../guides/notifications.md).
 
             To export traces, set `OTEL_EXPORTER_OTLP_ENDPOINT` and the other standard OpenTelemetry variables.
 
-            The `Serilog` section adds log sinks and sets levels per category, in the file or as `CAVRA_SERILOG__...` variables ([logging](../guides/logging.md)).
-            It also applies to workers, and SIGHUP reloads it.
+            To add log sinks or set the log level of a category, use the `Serilog` section of the file or `CAVRA_SERILOG__...` variables (see
+            [logging](../guides/logging.md)). These settings also apply to workers. Send SIGHUP to reload them.
 
             The CLI reads the server URL from `CAVRA_API` and the token from `CAVRA_TOKEN`. If they are not set, it uses the instance that
             `cavra up` started in the current directory.
 
             ## Worker options
 
-            Command-line arguments take precedence over environment variables. Default paths are in the data directory.
+            Configure a worker with the following environment variables or command-line arguments. Arguments take precedence over environment
+            variables. Default paths are in the data directory.
 
             | Option | Argument | Default | Allowed values | Description |
             |---|---|---|---|---|
@@ -63,8 +65,9 @@ public sealed partial class OptionsPageTests
 
             ## Connector fields
 
-            These fields configure the entries of the `Connectors` section (see [notifications](../guides/notifications.md)). A field that ends in
-            `_env` holds the name of an environment variable. To read the value from a one-line file instead, replace `_env` with `_file`.
+            These fields configure the entries of the `Connectors` section (see [notifications](../guides/notifications.md)). If a field's name
+            ends in `_env`, set it to the name of the environment variable that contains the value. To read the value from a one-line file
+            instead, replace `_env` with `_file`.
 
             | Field | Connector types | Description |
             |---|---|---|

@@ -23,9 +23,12 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
             # HTTP API
 
             This page lists the endpoints, roles and error codes of the HTTP API. For request bodies, parameters and examples, see
-            `/openapi/v1.json` on your server. The page is generated from the code (`CAVRA_WRITE_DOCS=1 ./cavra test HttpApiPage`).
+            `/openapi/v1.json` on your server. This page is generated from the code. To update it, run
+            `CAVRA_WRITE_DOCS=1 ./cavra test HttpApiPage`.
 
             ## Conventions
+
+            These conventions apply throughout the HTTP API:
 
             - Field names are snake_case, and times are RFC 3339 in UTC. Unknown request fields are rejected. Later releases may add response fields.
             - Authenticate with `Authorization: Bearer TOKEN`, using a token from your [identity provider](../guides/identity-providers.md) or a
@@ -38,7 +41,8 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
 
             ## Roles
 
-            Roles are independent: no role includes another. Any other name in a token's roles is a group, which approval rules can require.
+            The roles in a token determine what the caller can do. Roles are independent, so no role includes the permissions of another. If a
+            token lists a role that is not in this table, Cavra treats it as a group name. Approval rules can require approvers from a group.
 
             | Role | Permissions |
             |---|---|
@@ -49,6 +53,9 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
             | `auditor` | Read the audit log and evidence |
 
             ## Requests
+
+            The following table lists each endpoint and the roles that can call it. "Any" means any role. "People only" means that service
+            accounts and AI agents cannot call the endpoint.
 
             | Request | Description | Roles |
             |---|---|---|
@@ -61,7 +68,7 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
             ## Live events
 
             The WebSocket endpoint `/ws/executions/{id}` streams a run's [events](events.md), one per text message. To resume, pass `last_event_id`
-            as a header or query parameter. The server sends the events after that ID first.
+            as a header or query parameter. The server first sends any events that follow that ID, and then continues with live events.
 
             Send the token in the `Authorization` header. Browsers cannot set that header, so they offer the subprotocols `cavra.v1` and
             `bearer.TOKEN` instead, and the server selects `cavra.v1`.
@@ -82,7 +89,7 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
                 id: 1766412345123
                 data: {"reset":false,"changes":[{"type":"run","id":"4711"},{"type":"approval","id":"appr-4711-1"}]}
 
-            - When `reset` is true, reload everything that you display. A new stream starts with a reset.
+            - When `reset` is true, reload all the data that your client displays. The first event in a new stream is always a reset.
             - A change without an `id` means that several objects of that type changed.
             - The stream can report a change that you have already seen.
             - To resume on any server, send the last event's `id` as `Last-Event-ID`.
@@ -97,7 +104,7 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
 
             Errors use the `application/problem+json` format, with the fields `code`, `title`, `status`, `detail` and `trace_id`. The meaning of a
             `code` never changes. Search the server log for the `trace_id` to find more details. A 400 response lists `errors` by field, and a
-            policy denial lists the `rules` that caused it.
+            policy denial lists the `rules` that caused it. The following tables list the error codes for each HTTP status.
 
             """);
         foreach (var status in ApiError.All.GroupBy(code => code.Status).OrderBy(s => s.Key))

@@ -28,7 +28,7 @@ public sealed class CliPageTests
             {string.Join('\n', GroupedHelpAction.Examples)}
             ```
 
-            In a source checkout, use `./cavra`. It also has the commands `test`, `bench`, `simulate` and `package`.
+            In a source checkout, run the `./cavra` script instead. It adds the development commands `test`, `bench`, `simulate` and `package`.
 
 
             """);

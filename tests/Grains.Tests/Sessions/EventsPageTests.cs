@@ -16,7 +16,8 @@ public sealed class EventsPageTests
         var page = new StringBuilder("""
             # Events
 
-            Generated from the code (`CAVRA_WRITE_DOCS=1 ./cavra test EventsPage`).
+            This page lists the events that Cavra records during a run. It is generated from the code. To update it, run
+            `CAVRA_WRITE_DOCS=1 ./cavra test EventsPage`.
 
             Get a run's events with `GET /api/v1/executions/{id}/events`, or stream them from the WebSocket `/ws/executions/{id}`.
             Events are numbered consecutively, starting at 1.
@@ -35,7 +36,7 @@ public sealed class EventsPageTests
             .Select(f => f.Key)
             .Order()
             .ToList();
-        page.Append("## Common payload fields\n\n");
+        page.Append("## Common payload fields\n\nThe following fields appear in the payloads of several event types:\n\n");
         foreach (var (name, text) in shared) page.Append($"- `{name}`: {text}\n");
         page.Append('\n');
         foreach (var (name, type) in EventTypesByName())
@@ -43,7 +44,7 @@ public sealed class EventsPageTests
             page.Append($"## {name}\n\n{summaries.Of(type)}\n\n");
             var fields = Fields(type).ToList();
             if (fields.Count == 0) continue;
-            page.Append($"Payload: {string.Join(", ", fields.Select(f => $"`{Name(f)}`"))}.\n\n");
+            page.Append($"Payload fields: {string.Join(", ", fields.Select(f => $"`{Name(f)}`"))}.\n\n");
             foreach (var field in fields.Where(f => f.Name != "Detail" && summaries.Of(f).Length > 0 && !shared.Contains((Name(f), summaries.Of(f)))))
                 page.Append($"- `{Name(field)}`: {summaries.Of(field)}\n");
             page.Append('\n');

@@ -15,16 +15,18 @@ public sealed class RunbookPageTests
 
             This page lists every field of a runbook. Required fields are **bold**. For examples, see [Write a runbook](../guides/writing-runbooks.md).
 
-            The page is generated from the code, as is the JSON Schema at `GET /schemas/runbook.schema.json`.
+            This page is generated from the code. A JSON Schema for runbooks is available from `GET /schemas/runbook.schema.json`.
 
             ## Top-level fields
+
+            These fields appear at the top level of a runbook file. Required fields are **bold**.
 
 
             """);
         Table(page, RunbookShapes.Runbook);
-        page.Append("\n## Step fields\n\n");
+        page.Append("\n## Step fields\n\nThese fields define a step in a runbook. Required fields are **bold**.\n\n");
         Table(page, RunbookShapes.Step);
-        page.Append("\n## Input fields\n\n");
+        page.Append("\n## Input fields\n\nThese fields define an input: a value supplied when a run starts. Required fields are **bold**.\n\n");
         Table(page, RunbookShapes.Input);
 
         GeneratedDocument.Difference("docs/reference/runbook.md", page.ToString()).ShouldBeNull();
